@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.bookie.repair.RepairBench;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;
@@ -34,7 +35,8 @@ final class ClosingClientTest {
 
     @BeforeAll
     static void start() {
-        cluster = EmbeddedBookies.start(3);
+        // Auto-recovery would make the missing copies, and take their hints away
+        cluster = EmbeddedBookies.start(RepairBench.idle(3));
         slow = BookieRelay.start(cluster.address(0));
     }
 

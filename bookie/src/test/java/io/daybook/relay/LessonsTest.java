@@ -7,6 +7,7 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.bookie.repair.RepairBench;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerEntry;
@@ -69,7 +70,8 @@ final class LessonsTest {
 
     @BeforeAll
     static void start() {
-        cluster = EmbeddedBookies.start(BOOKIES);
+        // Auto-recovery would make the copies that clients are expected to make
+        cluster = EmbeddedBookies.start(RepairBench.idle(BOOKIES));
         cluster.addresses().forEach(address -> relays.add(BookieRelay.start(address)));
     }
 
