@@ -3,9 +3,10 @@ package io.daybook.admin.bookie;
 import io.daybook.base.metrics.Distribution;
 import io.daybook.base.metrics.LastMinute;
 import io.daybook.base.metrics.Metrics;
+import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -79,50 +80,67 @@ final class StockMetrics {
             Alias.counter("replication_replication_worker_NUM_ENTRIES_WRITTEN", "daybook.repair.copied.entries"));
 
     private final LastMinute recent;
+    private List<Family> families = List.of(); // guarded by this
+    private int seriesKnown; // guarded by this; series only ever become more
 
     StockMetrics(LastMinute recent) {
         this.recent = recent;
     }
 
-    /** What one line, or the lines of one summary, say. */
-    private static final class Sample {
-        private long value;
-        private Distribution ever = Distribution.EMPTY;
-        private Distribution lately = Distribution.EMPTY;
-    }
+    /** All that stands under one name of BookKeeper: by their labels, the series that add up. */
+    private record Family(String name, String type, Map<String, List<Metrics.Series>> samples) {}
 
     /** Lines of Prometheus' text format. */
     String text(boolean writable) {
-        Map<String, Map<String, Sample>> families = new LinkedHashMap<>(); // by type and name, then by labels
-        List<Metrics.Series> all = recent.metrics().series();
-        for (Alias alias : ALIASES) {
-            String head = "# TYPE %s %s\n".formatted(alias.stock(), alias.type());
-            for (Metrics.Series series : all) {
-                if (series.name().equals(alias.ours())
-                        && (alias.tag().isEmpty() || series.tags().contains(alias.tag()))) {
-                    Sample sample = families.computeIfAbsent(head, none -> new LinkedHashMap<>())
-                            .computeIfAbsent(labels(alias, series), none -> new Sample());
-                    sample.value += series.value();
-                    if (alias.type().equals("summary")) {
-                        sample.ever = sample.ever.plus(series.distribution());
-                        sample.lately = sample.lately.plus(recent.durations(series));
-                    }
+        StringBuilder text = new StringBuilder("# TYPE bookie_SERVER_STATUS gauge\n");
+        line(text, "bookie_SERVER_STATUS", "", writable ? "1" : "0");
+        for (Family family : families()) {
+            text.append("# TYPE ")
+                    .append(family.name())
+                    .append(' ')
+                    .append(family.type())
+                    .append('\n');
+            family.samples().forEach((labels, series) -> {
+                if (family.type().equals("summary")) {
+                    writeSummary(text, family.name(), labels, series);
+                } else {
+                    writeSum(text, family.name(), labels, series);
                 }
-            }
+            });
         }
-        StringBuilder text = new StringBuilder(
-                "# TYPE bookie_SERVER_STATUS gauge\nbookie_SERVER_STATUS %s\n".formatted(writable ? "1" : "0"));
-        families.forEach((head, samples) -> {
-            text.append(head);
-            String name = head.split(" ")[2];
-            samples.forEach((labels, sample) -> write(text, name, head.endsWith("summary\n"), labels, sample));
-        });
         return text.toString();
     }
 
-    private String labels(Alias alias, Metrics.Series series) {
-        String journal = tag(series, "journal");
-        String labels = journal.isEmpty() ? "" : "journalIndex=\"%s\"".formatted(Integer.toString(index(series)));
+    private synchronized List<Family> families() {
+        List<Metrics.Series> all = recent.metrics().series();
+        if (all.size() != seriesKnown) {
+            seriesKnown = all.size();
+            families = familiesOf(all);
+        }
+        return families;
+    }
+
+    private static List<Family> familiesOf(List<Metrics.Series> all) {
+        Map<String, Family> byName = new LinkedHashMap<>();
+        for (Alias alias : ALIASES) {
+            List<Metrics.Series> named = all.stream()
+                    .filter(series -> series.name().equals(alias.ours()))
+                    .toList();
+            for (Metrics.Series series : named) {
+                if (alias.tag().isEmpty() || series.tags().contains(alias.tag())) {
+                    byName.computeIfAbsent(alias.stock(), name -> new Family(name, alias.type(), new LinkedHashMap<>()))
+                            .samples()
+                            .computeIfAbsent(labels(alias, series, named.indexOf(series)), none -> new ArrayList<>())
+                            .add(series);
+                }
+            }
+        }
+        return List.copyOf(byName.values());
+    }
+
+    /** @param place of the series among those of its name, of which each journal has one */
+    private static String labels(Alias alias, Metrics.Series series, int place) {
+        String labels = tag(series, "journal").isEmpty() ? "" : "journalIndex=\"%s\"".formatted(place);
         if (!alias.type().equals("summary")) {
             return labels;
         }
@@ -131,38 +149,40 @@ final class StockMetrics {
                 .formatted(status.isEmpty() || status.equals("ok"), labels.isEmpty() ? "" : "," + labels);
     }
 
-    /** The place of a journal among those of the bookie. */
-    private int index(Metrics.Series of) {
-        List<String> journals = recent.metrics().series().stream()
-                .filter(series -> series.name().equals(of.name()))
-                .map(series -> tag(series, "journal"))
-                .toList();
-        return journals.indexOf(tag(of, "journal"));
-    }
-
     private static String tag(Metrics.Series series, String name) {
         int at = series.tags().indexOf(name);
         return at < 0 ? "" : series.tags().get(at + 1);
     }
 
-    private static void write(StringBuilder text, String name, boolean summary, String labels, Sample sample) {
-        if (!summary) {
-            line(text, name, labels, Long.toString(sample.value));
-            return;
+    private static void writeSum(StringBuilder text, String name, String labels, List<Metrics.Series> parts) {
+        long sum = 0;
+        for (Metrics.Series series : parts) {
+            sum += series.value();
+        }
+        line(text, name, labels, Long.toString(sum));
+    }
+
+    private void writeSummary(StringBuilder text, String name, String labels, List<Metrics.Series> parts) {
+        Distribution ever = Distribution.EMPTY;
+        Distribution lately = Distribution.EMPTY;
+        for (Metrics.Series series : parts) {
+            ever = ever.plus(series.distribution());
+            lately = lately.plus(recent.durations(series));
         }
         for (double quantile : QUANTILES) {
             line(
                     text,
                     name,
-                    labels + ",quantile=\"%s\"".formatted(Double.toString(quantile)),
-                    sample.lately.count() == 0 ? "NaN" : millis(sample.lately.quantileNanos(quantile)));
+                    labels + ",quantile=\"" + quantile + '"',
+                    lately.count() == 0 ? "NaN" : millis(lately.quantileNanos(quantile)));
         }
-        line(text, name + "_count", labels, Long.toString(sample.ever.count()));
-        line(text, name + "_sum", labels, millis(sample.ever.sumNanos()));
+        line(text, name + "_count", labels, Long.toString(ever.count()));
+        line(text, name + "_sum", labels, millis(ever.sumNanos()));
     }
 
+    /** With three decimals. */
     private static String millis(long nanos) {
-        return String.format(Locale.ROOT, "%.3f", nanos / 1e6);
+        return BigDecimal.valueOf((nanos + 500) / 1_000, 3).toPlainString();
     }
 
     private static void line(StringBuilder text, String name, String labels, String value) {
