@@ -127,7 +127,7 @@ public final class AdminServer implements AutoCloseable {
         ServerPort port = server.activePort();
         address = new HostPort(
                 bind.host(), port == null ? bind.port() : port.localAddress().getPort());
-        notes = CommonPools.blockingTaskExecutor()
+        notes = CommonPools.workerGroup()
                 .scheduleAtFixedRate(
                         () -> shown.keySet().forEach(LastMinute::note), NOTES_SECONDS, NOTES_SECONDS, TimeUnit.SECONDS);
     }

@@ -16,7 +16,6 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** {@code /metrics}: all meters, and those of the process, as Prometheus reads them. */
@@ -26,6 +25,7 @@ final class MetricsPage implements HttpService, AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics collections = new JvmGcMetrics(); // listens to the collector until it is closed
 
+    private final BlockingAnswers answers = new BlockingAnswers("metrics");
     private final List<Supplier<String>> texts;
 
     /** @param texts further lines, in the format of this page */
@@ -48,8 +48,7 @@ final class MetricsPage implements HttpService, AutoCloseable {
 
     @Override
     public HttpResponse serve(ServiceRequestContext context, HttpRequest request) {
-        return HttpResponse.of(CompletableFuture.supplyAsync(
-                () -> HttpResponse.of(HttpStatus.OK, TEXT, HttpData.ofUtf8(text())), context.blockingTaskExecutor()));
+        return HttpResponse.of(answers.make(() -> HttpResponse.of(HttpStatus.OK, TEXT, HttpData.ofUtf8(text()))));
     }
 
     private String text() {

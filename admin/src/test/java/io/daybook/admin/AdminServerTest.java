@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +57,24 @@ final class AdminServerTest {
                             "daybook_test_sync_seconds_sum 2.0",
                             "jvm_memory_used_bytes",
                             "jvm_threads_live_threads");
+        }
+    }
+
+    @Test
+    void startsNoThreadForEachScrape() throws Exception {
+        Set<Thread> threads = ConcurrentHashMap.newKeySet();
+        try (AdminServer server = AdminServer.builder()
+                .metricsText(() -> {
+                    threads.add(Thread.currentThread());
+                    return "";
+                })
+                .open()) {
+
+            for (int i = 0; i < 20; i++) {
+                assertThat(get(server, "/metrics").status()).isEqualTo(200);
+            }
+
+            assertThat(threads).hasSize(1);
         }
     }
 

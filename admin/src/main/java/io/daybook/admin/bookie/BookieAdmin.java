@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.AdminServer;
 import io.daybook.admin.AdminToken;
+import io.daybook.admin.BlockingAnswers;
 import io.daybook.admin.JsonAnswer;
 import io.daybook.admin.Problem;
 import io.daybook.admin.cluster.ClusterApi;
@@ -26,7 +27,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +46,7 @@ public final class BookieAdmin implements AutoCloseable {
 
     private final BookieConfig config;
     private final AdminServer server;
+    private final BlockingAnswers statuses = new BlockingAnswers("status");
     private volatile @Nullable Served served;
 
     /** What there is once the bookie has started. */
@@ -186,8 +187,7 @@ public final class BookieAdmin implements AutoCloseable {
         if (request.method() != HttpMethod.GET && request.method() != HttpMethod.HEAD) {
             return Problem.of(HttpStatus.METHOD_NOT_ALLOWED, "the status of a bookie can only be read");
         }
-        return HttpResponse.of(
-                CompletableFuture.supplyAsync(() -> JsonAnswer.of(now.status().get()), context.blockingTaskExecutor()));
+        return HttpResponse.of(statuses.make(() -> JsonAnswer.of(now.status().get())));
     }
 
     private static HttpResponse starting() {

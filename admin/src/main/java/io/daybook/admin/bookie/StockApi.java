@@ -11,6 +11,7 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.admin.BlockingAnswers;
 import io.daybook.admin.JsonAnswer;
 import io.daybook.admin.Problem;
 import io.daybook.bookie.repair.RepairStatus;
@@ -62,6 +63,7 @@ final class StockApi implements HttpService, AutoCloseable {
     private final BookieConfig config;
     private final Meters meters;
     private final ClusterAccess cluster;
+    private final BlockingAnswers disks = new BlockingAnswers("disks");
     private final Map<String, Look> looks = new TreeMap<>();
     private final Map<String, Change> changes = new TreeMap<>();
 
@@ -157,9 +159,8 @@ final class StockApi implements HttpService, AutoCloseable {
     }
 
     /** For what asks a file system. */
-    private static CompletionStage<HttpResponse> waiting(Supplier<Object> value) {
-        return json(CompletableFuture.supplyAsync(
-                value, ServiceRequestContext.current().blockingTaskExecutor()));
+    private CompletionStage<HttpResponse> waiting(Supplier<Object> value) {
+        return disks.make(() -> JsonAnswer.of(value.get()));
     }
 
     private static HttpResponse text(String line) {

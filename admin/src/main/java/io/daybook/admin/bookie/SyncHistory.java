@@ -40,7 +40,7 @@ final class SyncHistory implements AutoCloseable {
                 journals.put(name, new Line(distribution(name)));
             }
         }
-        this.clock = CommonPools.blockingTaskExecutor().scheduleAtFixedRate(this::minute, 1, 1, TimeUnit.MINUTES);
+        this.clock = CommonPools.workerGroup().scheduleAtFixedRate(this::minute, 1, 1, TimeUnit.MINUTES);
     }
 
     /** Notes the minute that ends now. */

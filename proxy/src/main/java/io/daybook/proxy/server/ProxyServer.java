@@ -1,8 +1,8 @@
 package io.daybook.proxy.server;
 
-import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.util.BlockingTaskExecutor;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -47,7 +47,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -197,12 +196,14 @@ public final class ProxyServer implements AutoCloseable {
                 })
                 .thenAccept(watch -> {
                     watches.add(watch);
-                    ScheduledFuture<?> look = CommonPools.blockingTaskExecutor()
-                            .scheduleWithFixedDelay(gate::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
-                    ScheduledFuture<?> reload = CommonPools.blockingTaskExecutor()
-                            .scheduleWithFixedDelay(gate::reload, RELOAD_MILLIS, RELOAD_MILLIS, TimeUnit.MILLISECONDS);
-                    watches.add(() -> look.cancel(false));
-                    watches.add(() -> reload.cancel(false));
+                    // A thread for each: tokens end in time also while keys are slow to read
+                    BlockingTaskExecutor timers = BlockingTaskExecutor.builder()
+                            .numThreads(2)
+                            .threadNamePrefix("db-access")
+                            .build();
+                    timers.scheduleWithFixedDelay(gate::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                    timers.scheduleWithFixedDelay(gate::reload, RELOAD_MILLIS, RELOAD_MILLIS, TimeUnit.MILLISECONDS);
+                    watches.add(timers::shutdown);
                     begin(streams, loop);
                 });
     }

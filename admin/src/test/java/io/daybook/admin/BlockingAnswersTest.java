@@ -1,0 +1,34 @@
+package io.daybook.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class BlockingAnswersTest {
+
+    @Test
+    void refusesWhatCannotWaitBehindAnAnswerThatHangs() {
+        BlockingAnswers answers = new BlockingAnswers("disks");
+        CompletableFuture<HttpStatus> disk = new CompletableFuture<>();
+        List<CompletableFuture<HttpResponse>> taken = Stream.generate(
+                        () -> answers.make(() -> HttpResponse.of(disk.join())))
+                .limit(1 + BlockingAnswers.WAITING_MAX)
+                .toList();
+
+        CompletableFuture<HttpResponse> tooMany = answers.make(() -> HttpResponse.of(HttpStatus.OK));
+        disk.complete(HttpStatus.OK);
+
+        AggregatedHttpResponse refusal = tooMany.join().aggregate().join();
+        assertThat(refusal.status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
+        assertThat(refusal.contentUtf8()).contains("256 requests wait for the disks already");
+        assertThat(taken)
+                .extracting(answer -> answer.join().aggregate().join().status())
+                .containsOnly(HttpStatus.OK);
+    }
+}
