@@ -31,6 +31,10 @@ final class EntryRanges {
         lastByFirst.put(first, last);
     }
 
+    boolean isEmpty() {
+        return lastByFirst.isEmpty();
+    }
+
     /** The last entry of each range by its first one. */
     SortedMap<Long, Long> lastByFirst() {
         return Collections.unmodifiableSortedMap(lastByFirst);

@@ -83,7 +83,7 @@ final class FragmentCopy {
      *
      * @param entries copied
      * @param bytes copied
-     * @param lost entries that are on no bookie any more: last id by first id of each range
+     * @param lost entries that are on no bookie any more
      * @param unreadable entries that could not be copied, while all others were
      * @param obstacle why not everything could be copied now, null if it was
      * @param refusing the bookie that did not take its copies, if that was the obstacle
@@ -91,10 +91,16 @@ final class FragmentCopy {
     record Result(
             long entries,
             long bytes,
-            SortedMap<Long, Long> lost,
+            EntryRanges lost,
             UnreadableEntries unreadable,
             @Nullable String obstacle,
-            @Nullable BookieId refusing) {}
+            @Nullable BookieId refusing) {
+
+        /** Whether each entry has its copies now. */
+        boolean complete() {
+            return obstacle == null && lost.isEmpty() && unreadable.isEmpty();
+        }
+    }
 
     /**
      * @param last last entry of the fragment; less than its first one if it has none
@@ -193,10 +199,7 @@ final class FragmentCopy {
     private void finish(@Nullable String obstacle, @Nullable BookieId refusing) {
         int left = open;
         open = 0;
-        if (!lost.lastByFirst().isEmpty() && !result.isDone()) {
-            LOG.error("ledger={} entries that were confirmed are on none of their bookies any more: {}", ledger, lost);
-        }
-        result.complete(new Result(copied, bytes, lost.lastByFirst(), unreadable, obstacle, refusing));
+        result.complete(new Result(copied, bytes, lost, unreadable, obstacle, refusing));
         if (left > 0) {
             pace.left(left);
         }

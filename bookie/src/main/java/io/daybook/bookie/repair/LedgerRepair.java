@@ -32,6 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -405,8 +406,22 @@ final class LedgerRepair implements ClientLoop.Handle {
             targets = known;
             FragmentCopy copy = new FragmentCopy(
                     ledger, now.value(), fragment, last, destinations, this::gone, unreadable, home, pace);
-            copying = copy;
-            return copy.start().thenCompose(copied -> onCopied(now, fragment, last, replacements, all, copied));
+            return run(copy, copied -> onCopied(now, fragment, last, replacements, all, copied));
+        });
+    }
+
+    /** Bookies neither deliver nor take entries of a deleted ledger: that is no loss and no fault of theirs, and {@code next} does not hear of it. */
+    private CompletionStage<RepairOutcome> run(
+            FragmentCopy copy, Function<FragmentCopy.Result, CompletionStage<RepairOutcome>> next) {
+        copying = copy;
+        return copy.start().thenCompose(copied -> {
+            copying = null;
+            listener.onCopied(copied.entries(), copied.bytes());
+            return copied.complete() || home.closed()
+                    ? next.apply(copied)
+                    : home.metadata()
+                            .readLinearizable(ledger, loop)
+                            .thenCompose(found -> found == null ? settled() : next.apply(copied));
         });
     }
 
@@ -417,8 +432,12 @@ final class LedgerRepair implements ClientLoop.Handle {
             SortedMap<Integer, BookieId> replacements,
             boolean all,
             FragmentCopy.Result copied) {
-        copying = null;
-        listener.onCopied(copied.entries(), copied.bytes());
+        if (!copied.lost().isEmpty()) {
+            LOG.error(
+                    "ledger={} entries that were confirmed are on none of their bookies any more: {}",
+                    ledger,
+                    copied.lost());
+        }
         if (copied.obstacle() == null) {
             Split split = copied.unreadable().split(fragment, last, replacements);
             return commit(now, fragment, split, replacements, copied, all);
@@ -467,7 +486,8 @@ final class LedgerRepair implements ClientLoop.Handle {
             SortedMap<Integer, BookieId> replacements,
             FragmentCopy.Result copied,
             boolean all) {
-        LedgerMetadata next = DamagedEntries.note(replaced(now.value(), fragment, split.pieces()), copied.lost());
+        LedgerMetadata next = DamagedEntries.note(
+                replaced(now.value(), fragment, split.pieces()), copied.lost().lastByFirst());
         if (next == now.value()) {
             onSplit(split, copied.unreadable(), true);
             return judgeNext(now);

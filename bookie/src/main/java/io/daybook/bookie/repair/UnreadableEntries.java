@@ -56,6 +56,10 @@ final class UnreadableEntries {
         return runsMax <= 0;
     }
 
+    boolean isEmpty() {
+        return count == 0;
+    }
+
     void add(long entry, String reason) {
         runs.add(entry);
         count++;

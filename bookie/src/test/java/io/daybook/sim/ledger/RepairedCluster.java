@@ -3,6 +3,7 @@ package io.daybook.sim.ledger;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.bookie.repair.AutoRecovery;
 import io.daybook.bookie.repair.Drain;
@@ -54,6 +55,7 @@ final class RepairedCluster {
     final ClusterLayout layout;
     final LedgerClient client;
     final RepairMarks marks;
+    final Metrics metrics = new Metrics(); // of those who repair
     final Loop loop; // of whoever looks at metadata
     private final LedgerMetadataStore records;
     private final LedgerPlan plan;
@@ -127,7 +129,8 @@ final class RepairedCluster {
                 counted(node.metaStore()),
                 node.transport(),
                 node.loop("repair"),
-                node.entropy());
+                node.entropy(),
+                metrics);
     }
 
     /** Counts what repairs ask of metadata. */
