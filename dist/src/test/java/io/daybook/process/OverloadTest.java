@@ -40,6 +40,7 @@ class OverloadTest {
     private static final Duration LEDGER = Duration.ofSeconds(20);
     private static final int CLIENTS = 6; // their windows alone are more than the bookie's memory
     private static final int ENTRY = 4 << 10;
+    private static final long UNLIMITED = Integer.MAX_VALUE; // appends a second: as many as the clients take
     private static final long BUDGET = 512L << 20; // for all of the process
 
     @TempDir
@@ -49,6 +50,7 @@ class OverloadTest {
     private final AtomicLong acknowledged = new AtomicLong();
     private final Map<String, AtomicLong> refusals = new ConcurrentHashMap<>(); // by their type
     private final List<Throwable> nameless = new ArrayList<>(); // guarded by itself
+    private long residentMax;
 
     @Test
     void staysWithinItsMemory() throws Exception {
@@ -63,61 +65,66 @@ class OverloadTest {
                 clients.add(LedgerClients.connect(zooKeeper.uri().toString()).join());
                 writers.add(create(clients.get(i)));
             }
-            Duration trial = Duration.ofSeconds(20);
-            load(clients, writers, Long.MAX_VALUE / 2, trial, bookie);
-            long sustained = acknowledged.getAndSet(0) / trial.toSeconds();
+            long sustained = load(clients, writers, UNLIMITED, bookie);
+            acknowledged.set(0);
             refusals.clear();
 
-            long most = load(clients, writers, 2 * sustained, RUN, bookie);
+            // Its best round so far counts: the machine may have been busy during the first
+            long began = System.nanoTime();
+            while (System.nanoTime() - began < RUN.toNanos()) {
+                sustained = Math.max(sustained, load(clients, writers, 2 * sustained, bookie));
+            }
 
             System.out.printf(
                     "%,d entries/s are sustained; asked for twice as many for %s, the bookie took %,d/s and at most %d MiB of memory; refused: %s%n",
-                    sustained, RUN, acknowledged.get() / RUN.toSeconds(), most >> 20, refusals);
+                    sustained, RUN, rate(acknowledged.get(), began), residentMax >> 20, refusals);
             assertThat(bookie.process().isAlive()).isTrue();
             assertThat(nameless).isEmpty();
-            assertThat(most).isLessThan(BUDGET * 11 / 10);
+            assertThat(refusals)
+                    .as("refusals, without which it was not overloaded")
+                    .isNotEmpty();
+            assertThat(residentMax).isLessThan(BUDGET * 11 / 10);
         } finally {
             clients.forEach(LedgerClient::close);
         }
     }
 
-    /** Asks for so many appends a second, whether they are answered or not; says how much memory the bookie had at most. */
-    private long load(
-            List<LedgerClient> clients,
-            List<LedgerWriter> writers,
-            long perSecond,
-            Duration time,
-            DaybookProcess bookie) {
+    /** Asks for so many appends a second, whether they are answered or not, for the life of one ledger each; says how many a second were stored. */
+    private long load(List<LedgerClient> clients, List<LedgerWriter> writers, long perSecond, DaybookProcess bookie) {
         long began = System.nanoTime();
+        long before = acknowledged.get();
         long asked = 0;
-        long most = 0;
-        for (long tick = 1; tick <= time.dividedBy(TICK); tick++) {
-            long due = perSecond / 1_000 * tick * TICK.toMillis();
+        for (long tick = 1; System.nanoTime() - began < LEDGER.toNanos(); tick++) {
+            long due = perSecond * tick * TICK.toMillis() / 1_000;
             boolean full = false;
             while (asked < due && !full) {
-                full = !append(writers.get((int) (asked++ % writers.size()))) && perSecond > Integer.MAX_VALUE;
-            }
-            if (tick % LEDGER.dividedBy(TICK) == 0) {
-                for (int i = 0; i < CLIENTS; i++) {
-                    LedgerClient client = clients.get(i);
-                    LedgerWriter old = writers.set(i, create(client));
-                    old.close()
-                            .thenCompose(closed -> client.delete(old.ledger(), OpenOptions.DEFAULT))
-                            .whenComplete((deleted, failure) -> count(failure));
-                }
+                full = !append(writers.get((int) (asked++ % writers.size()))) && perSecond == UNLIMITED;
             }
             if (tick % 100 == 0) {
-                most = Math.max(
-                        most,
-                        Objects.requireNonNull(
-                                        ProcessStats.of(List.of(bookie.process().pid())))
-                                .resident());
+                ProcessStats now = ProcessStats.of(List.of(bookie.process().pid()));
+                residentMax = Math.max(residentMax, Objects.requireNonNull(now).resident());
             }
             new CompletableFuture<@Nullable Void>()
                     .completeOnTimeout(null, began + tick * TICK.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
                     .join();
         }
-        return most;
+        long stored = rate(acknowledged.get() - before, began);
+        for (int i = 0; i < CLIENTS; i++) {
+            discard(clients.get(i), writers.set(i, create(clients.get(i))));
+        }
+        return stored;
+    }
+
+    private static long rate(long count, long sinceNanos) {
+        return Math.round(count * 1e9 / (System.nanoTime() - sinceNanos));
+    }
+
+    /** Deletes its ledger, also if the writer has failed. */
+    private void discard(LedgerClient client, LedgerWriter writer) {
+        writer.close().whenComplete((closed, unclosed) -> {
+            count(unclosed);
+            client.delete(writer.ledger(), OpenOptions.DEFAULT).whenComplete((deleted, failure) -> count(failure));
+        });
     }
 
     /** Whether the client took it. */
