@@ -109,6 +109,17 @@ class LauncherTest {
         assertThat(ran.errors()).contains("older than its sources", "Maven").hasLineCount(1);
     }
 
+    @Test
+    void asksNewerJavasForAConsoleOnlyOnATerminal() throws Exception {
+        Ran ran = run("""
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="22.0.1"' >jdk/release
+                printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
+                JAVA_HOME=$PWD/jdk exec checkout/daybook --version
+                """);
+
+        assertThat(ran.output()).contains("-Djdk.console=java.base ");
+    }
+
     /** How a script ended, and what it printed. */
     record Ran(int code, String output, String errors) {}
 
