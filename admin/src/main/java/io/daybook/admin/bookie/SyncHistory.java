@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** How long the syncs of each journal took in each minute of the last hour, which tells since when a disk is slow. Safe from any thread. */
@@ -40,7 +41,8 @@ final class SyncHistory implements AutoCloseable {
                 journals.put(name, new Line(distribution(name)));
             }
         }
-        this.clock = CommonPools.workerGroup().scheduleAtFixedRate(this::minute, 1, 1, TimeUnit.MINUTES);
+        ScheduledExecutorService timers = CommonPools.workerGroup();
+        this.clock = timers.scheduleAtFixedRate(this::minute, 1, 1, TimeUnit.MINUTES);
     }
 
     /** Notes the minute that ends now. */
