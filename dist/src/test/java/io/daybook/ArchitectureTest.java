@@ -230,6 +230,19 @@ final class ArchitectureTest {
             .mayNotCall(
                     "the system's clock", target -> on(target, "java.lang.System", "nanoTime", "currentTimeMillis"));
 
+    /** The exceptions are public twice, and programs may rely on both. Generated classes have the names of their protocol. */
+    @ArchTest
+    static void eachClassNameIsUsedOnce(JavaClasses all) {
+        Set<String> exceptions = Set.of("package-info", "ClientSettings", "Identity", "Records");
+
+        assertThat(all.stream()
+                        .filter(JavaClass::isTopLevelClass)
+                        .filter(type -> !type.getPackageName().endsWith(".proto"))
+                        .map(JavaClass::getSimpleName)
+                        .filter(name -> !exceptions.contains(name)))
+                .doesNotHaveDuplicates();
+    }
+
     @ArchTest
     static final ArchRule nobodySleeps = in("io.daybook..").mayNotCall("sleep", ArchitectureTest::isSleep);
 

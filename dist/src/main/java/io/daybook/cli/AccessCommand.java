@@ -147,7 +147,7 @@ final class AccessCommand extends Group {
                 line.put("id", id);
                 line.put("principal", principal);
                 line.put("ends", ends);
-                System.out.println(Json.line(line));
+                System.out.println(JsonOutput.line(line));
             } else {
                 System.out.println(text.reveal());
                 System.err.println("token %s counts for %s, until %s".formatted(id, Durations.format(life), ends));

@@ -58,7 +58,7 @@ final class AuditCommand extends OnCluster {
                 "auditor", status.auditor() == null ? "none" : status.auditor().value());
         summary.put("ledgersToRepair", status.marked());
         if (output.json()) {
-            System.out.println(Json.line(summary));
+            System.out.println(JsonOutput.line(summary));
         } else {
             summary.forEach((name, value) -> System.out.println("%-16s %s".formatted(name, value)));
         }
@@ -107,7 +107,7 @@ final class AuditCommand extends OnCluster {
         summary.put("ledgersThatLackCopies", lacking.size());
         System.out.println(
                 output.json()
-                        ? Json.line(summary)
+                        ? JsonOutput.line(summary)
                         : "%d ledgers with %d sealed entries; %d lack copies"
                                 .formatted(ledgers.length, entries, lacking.size()));
         return lacking.isEmpty();

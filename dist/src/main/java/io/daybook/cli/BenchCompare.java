@@ -190,7 +190,7 @@ final class BenchCompare implements Callable<Integer> {
     private Map<String, Object> told(int rep, Map<String, Object> figures) {
         figures.put("rep", rep);
         if (output.json()) {
-            System.out.println(Json.line(figures));
+            System.out.println(JsonOutput.line(figures));
         }
         return figures;
     }
@@ -215,7 +215,7 @@ final class BenchCompare implements Callable<Integer> {
                 ratios.put(row.figure().key(), one);
             }
             line.put("ratios", ratios);
-            System.out.println(Json.line(line));
+            System.out.println(JsonOutput.line(line));
             return;
         }
         System.out.printf(

@@ -55,7 +55,7 @@ final class BenchReport {
 
     void print(boolean json) {
         if (json) {
-            System.out.println(Json.line(figures));
+            System.out.println(JsonOutput.line(figures));
             return;
         }
         Table table = new Table("figure", "value");

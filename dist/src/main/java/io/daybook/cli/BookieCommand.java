@@ -82,7 +82,7 @@ final class BookieCommand extends Group {
                         line.put("admin", admin.address().toString());
                     }
                     line.put("pid", ProcessHandle.current().pid());
-                    System.out.println(Json.line(line));
+                    System.out.println(JsonOutput.line(line));
                 } else {
                     System.out.println("ready bookie=" + bookie.id() + " address=" + bookie.address()
                             + (admin == null ? "" : " admin=" + admin.address()));

@@ -56,7 +56,7 @@ final class ClusterCommand extends Group {
             result.put("root", layout.root());
             result.put("instanceId", Objects.requireNonNullElse(layout.instanceId(), "none"));
             if (output.json()) {
-                System.out.println(Json.line(result));
+                System.out.println(JsonOutput.line(result));
             } else {
                 System.out.println("cluster %s at %s".formatted(result.get("instanceId"), result.get("root")));
             }

@@ -74,7 +74,7 @@ final class ConfigCommand extends Group {
             if (output.json()) {
                 Map<String, Object> result = new LinkedHashMap<>();
                 result.put("problems", problems);
-                System.out.println(Json.line(result));
+                System.out.println(JsonOutput.line(result));
             } else if (problems.isEmpty()) {
                 System.out.println("no problems");
             } else {
@@ -108,7 +108,7 @@ final class ConfigCommand extends Group {
             if (output.json()) {
                 Map<String, Object> settings = new LinkedHashMap<>();
                 given.forEach(setting -> settings.put(setting.path(), Objects.requireNonNull(setting.value())));
-                System.out.println(Json.line(settings));
+                System.out.println(JsonOutput.line(settings));
             } else {
                 System.out.print(YamlFile.write(given));
             }

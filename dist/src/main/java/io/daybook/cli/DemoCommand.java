@@ -209,7 +209,7 @@ final class DemoCommand implements Callable<Integer> {
 
     private void print(Result result) {
         if (output.json()) {
-            System.out.println(Json.line(result.fields()));
+            System.out.println(JsonOutput.line(result.fields()));
             return;
         }
         double megabytes = result.bytes() / 1e6;

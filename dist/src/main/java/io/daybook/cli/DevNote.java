@@ -71,7 +71,7 @@ final class DevNote {
         if (certificates != null) {
             endpoints.put("certificates", certificates.toAbsolutePath().toString());
         }
-        replace(data.resolve("endpoints.json"), Json.line(endpoints) + "\n");
+        replace(data.resolve("endpoints.json"), JsonOutput.line(endpoints) + "\n");
         Path note = file();
         if (!Files.isDirectory(folder())) {
             Directories.make(

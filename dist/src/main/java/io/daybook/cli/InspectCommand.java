@@ -82,7 +82,7 @@ final class InspectCommand extends Group {
         /** What was found in one file. */
         private static final class Found {
             private final TreeSet<JournalPosition> groups = new TreeSet<>();
-            private final TreeMap<Kind, EntryRanges> ofLedger = new TreeMap<>();
+            private final TreeMap<Kind, AscendingRanges> ofLedger = new TreeMap<>();
             private long records;
         }
 
@@ -105,7 +105,7 @@ final class InspectCommand extends Group {
                         file.records++;
                         if (Objects.equals(ledger, ledgerId)) {
                             file.ofLedger
-                                    .computeIfAbsent(kind, none -> new EntryRanges())
+                                    .computeIfAbsent(kind, none -> new AscendingRanges())
                                     .add(entryId);
                         }
                         return null;
@@ -190,8 +190,8 @@ final class InspectCommand extends Group {
             FileContents contents = files.contents(file);
             TreeSet<Long> ledgers = new TreeSet<>();
             long[] counts = new long[3]; // entries, blocks, damaged blocks
-            EntryRanges whole = new EntryRanges();
-            EntryRanges damaged = new EntryRanges();
+            AscendingRanges whole = new AscendingRanges();
+            AscendingRanges damaged = new AscendingRanges();
             files.eachBlock(file, contents, (runs, block) -> {
                 counts[1]++;
                 counts[2] += block == null ? 1 : 0;

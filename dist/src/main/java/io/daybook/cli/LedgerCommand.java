@@ -106,7 +106,7 @@ final class LedgerCommand extends Group {
                 result.put("ledger", writer.ledger().value());
                 result.put("state", closed == null ? "OPEN" : "CLOSED");
                 result.put("lastEntry", closed == null ? writer.lastAddConfirmed() : closed.lastEntry());
-                System.out.println(Json.line(result));
+                System.out.println(JsonOutput.line(result));
             } else {
                 System.out.println(writer.ledger());
             }
@@ -229,7 +229,7 @@ final class LedgerCommand extends Group {
                 Map<String, Object> row = new LinkedHashMap<>();
                 row.put("entry", entry.entryId());
                 Results.putBytes(row, "value", entry.bytes());
-                out.line(Json.line(row));
+                out.line(JsonOutput.line(row));
             } else {
                 out.line(entry.bytes());
             }
@@ -254,7 +254,7 @@ final class LedgerCommand extends Group {
             java.io.PrintStream out, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints, boolean json) {
         Map<String, Object> fields = LedgerFields.of(ledger, record, hints);
         if (json) {
-            out.println(Json.line(fields));
+            out.println(JsonOutput.line(fields));
         } else {
             fields.forEach((name, value) -> {
                 if (!(value instanceof List)) {
@@ -328,7 +328,7 @@ final class LedgerCommand extends Group {
             if (output.json()) {
                 Map<String, Object> fields = LedgerFields.of(ledger(), record, hints);
                 fields.put("decisions", decisions);
-                System.out.println(Json.line(fields));
+                System.out.println(JsonOutput.line(fields));
                 return ExitCode.OK;
             }
             print(System.out, ledger(), record, hints, false);

@@ -70,7 +70,7 @@ public final class Main extends Group {
 
     /** The command {@code name} alone, because reading what all of them take is a good part of a short one's time; all if there is none of that name. */
     private static CommandLine commandLine(String name) {
-        Problems problems = new Problems();
+        FailureReporter problems = new FailureReporter();
         List<Class<?>> named = COMMANDS.stream()
                 .filter(command -> !command.equals(HelpCommand.class)
                         && command.getAnnotation(Command.class).name().equals(name))

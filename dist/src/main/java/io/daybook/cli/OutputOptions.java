@@ -38,7 +38,7 @@ final class OutputOptions {
             }
             line.put("bookies", bookies);
             line.put("pid", ProcessHandle.current().pid());
-            System.out.println(Json.line(line));
+            System.out.println(JsonOutput.line(line));
         } else {
             System.out.println("ready metadata=" + metadata
                     + (http == null ? "" : " http=" + http)
@@ -52,7 +52,7 @@ final class OutputOptions {
             Map<String, Object> line = new LinkedHashMap<>();
             line.put(kind, which);
             line.put("deleted", done);
-            System.out.println(Json.line(line));
+            System.out.println(JsonOutput.line(line));
         }
     }
 

@@ -91,7 +91,7 @@ final class ProxyCommand extends Group {
                     line.put("http", proxy.address().toString());
                     line.put("admin", String.valueOf(proxy.adminAddress()));
                     line.put("pid", ProcessHandle.current().pid());
-                    System.out.println(Json.line(line));
+                    System.out.println(JsonOutput.line(line));
                 } else {
                     System.out.println("ready http=" + proxy.address());
                     System.err.println("the console is at http://%s/".formatted(proxy.adminAddress()));

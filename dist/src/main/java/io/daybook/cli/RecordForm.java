@@ -160,7 +160,7 @@ enum RecordForm {
             case TEXT -> out.line(record.value());
             case RAW -> out.bytes(record.value());
             case BASE64 -> out.line(Base64.getEncoder().encodeToString(record.value()));
-            case JSON -> out.line(Json.line(row(record)));
+            case JSON -> out.line(JsonOutput.line(row(record)));
         }
     }
 

@@ -60,7 +60,7 @@ final class Salvage implements AutoCloseable {
             new TreeMap<>(); // ledger to the last file that says what was before is void
     private final TreeMap<Long, TreeSet<Long>> damaged = new TreeMap<>(); // entries of blocks that cannot be used
     private final TreeSet<Long> incomplete = new TreeSet<>(); // files of which nobody knows all they held
-    private final TreeMap<Long, EntryRanges> gaps = new TreeMap<>();
+    private final TreeMap<Long, AscendingRanges> gaps = new TreeMap<>();
     private final List<String> doubts = new ArrayList<>();
 
     /**
@@ -75,8 +75,8 @@ final class Salvage implements AutoCloseable {
             Layout directories,
             long ledgers,
             long entries,
-            Map<Long, EntryRanges> lost,
-            Map<Long, EntryRanges> gaps,
+            Map<Long, AscendingRanges> lost,
+            Map<Long, AscendingRanges> gaps,
             List<String> doubts) {}
 
     private Salvage(StoppedBookie from, Layout directories) {
@@ -117,7 +117,7 @@ final class Salvage implements AutoCloseable {
                 old.allJournals().stream().map(copies::get).toList(),
                 old.allData().stream().map(copies::get).toList());
         Salvage salvage = new Salvage(from, directories);
-        Map<Long, EntryRanges> lost;
+        Map<Long, AscendingRanges> lost;
         try (salvage) {
             lost = salvage.run();
         }
@@ -138,7 +138,7 @@ final class Salvage implements AutoCloseable {
     }
 
     /** Returns what is lost. */
-    private Map<Long, EntryRanges> run() {
+    private Map<Long, AscendingRanges> run() {
         EntryFiles files = EntryFiles.of(from);
         if (files.manifest().copies() == 0 && !files.all().isEmpty()) {
             doubts.add("no copy of the manifest can be read: files may be missing of which nobody knows");
@@ -176,7 +176,7 @@ final class Salvage implements AutoCloseable {
         }
         from.await(() -> replay.finish(() -> caller -> caller.completed(null)));
         damages.forEach(this::findGaps);
-        Map<Long, EntryRanges> lost = lost();
+        Map<Long, AscendingRanges> lost = lost();
         if (!lost.isEmpty() || !doubts.isEmpty() || files.manifest().suspect()) {
             from.await(() -> store.markSuspect(from.loop()));
         }
@@ -276,7 +276,7 @@ final class Salvage implements AutoCloseable {
             if (ends[0] < 0 || ends[1] == Long.MAX_VALUE) {
                 return; // where the ledger began or ended, nobody knows
             }
-            EntryRanges missing = new EntryRanges();
+            AscendingRanges missing = new AscendingRanges();
             long next = ends[0] + 1;
             for (long id : index.entries(ledger)) {
                 if (id > next && id <= ends[1]) {
@@ -291,7 +291,7 @@ final class Salvage implements AutoCloseable {
     }
 
     /** What damaged blocks held, and what the old index knows, less what the new one has. */
-    private Map<Long, EntryRanges> lost() {
+    private Map<Long, AscendingRanges> lost() {
         TreeMap<Long, TreeSet<Long>> had = new TreeMap<>(damaged);
         Path folder = from.config().layout().index();
         if (Files.exists(folder)) {
@@ -319,12 +319,12 @@ final class Salvage implements AutoCloseable {
             doubts.add(
                     "neither footers nor the index tell all that the damaged entry logs %s held".formatted(incomplete));
         }
-        TreeMap<Long, EntryRanges> lost = new TreeMap<>();
+        TreeMap<Long, AscendingRanges> lost = new TreeMap<>();
         had.forEach((ledger, ids) -> {
             long[] now = index.entries(ledger);
             ids.removeIf(id -> Arrays.binarySearch(now, id) >= 0); // written a second time elsewhere
             if (!ids.isEmpty()) {
-                EntryRanges ranges = new EntryRanges();
+                AscendingRanges ranges = new AscendingRanges();
                 ids.forEach(ranges::add);
                 lost.put(ledger, ranges);
             }

@@ -52,8 +52,9 @@ final class SalvageCommand implements Callable<Integer> {
             lost.print(System.out, output.json());
         }
         Table summary = new Table("ledgers", "entries", "lostEntries", "moreMayBeLost");
-        long count =
-                result.lost().values().stream().mapToLong(EntryRanges::count).sum();
+        long count = result.lost().values().stream()
+                .mapToLong(AscendingRanges::count)
+                .sum();
         summary.row(result.ledgers(), result.entries(), count, !result.doubts().isEmpty());
         summary.print(System.out, output.json());
         result.doubts().forEach(System.err::println);
@@ -66,7 +67,7 @@ final class SalvageCommand implements Callable<Integer> {
         words.addAll(directories.size() == 1 ? List.of(option, all) : List.of("--set", key + "=" + all));
     }
 
-    private static void add(Map<Long, EntryRanges> entries, boolean certain, Table table) {
+    private static void add(Map<Long, AscendingRanges> entries, boolean certain, Table table) {
         entries.forEach((ledger, ranges) ->
                 ranges.all().forEach(range -> table.row(ledger, range.first(), range.last(), certain)));
     }

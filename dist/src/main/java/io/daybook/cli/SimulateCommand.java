@@ -111,7 +111,7 @@ final class SimulateCommand implements Callable<Integer> {
             result.put("seed", first);
             result.put("runs", count);
             result.put("passed", code == ExitCode.OK);
-            System.out.println(Json.line(result));
+            System.out.println(JsonOutput.line(result));
         }
         return code;
     }

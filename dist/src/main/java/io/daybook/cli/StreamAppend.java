@@ -146,7 +146,7 @@ final class StreamAppend extends StreamCommand.OnStream {
             result.put("known", left);
         }
         if (output.json()) {
-            System.out.println(Json.line(result));
+            System.out.println(JsonOutput.line(result));
         } else {
             System.err.printf("appended %,d records to %s; its tail is %d%n", read - left, name(), tail);
             if (left > 0) {

@@ -65,7 +65,7 @@ final class StreamCheck extends OnCluster {
             result.put("records", read);
             result.put("problems", problems);
             if (output.json()) {
-                System.out.println(Json.line(result));
+                System.out.println(JsonOutput.line(result));
             } else {
                 problems.forEach(System.out::println);
                 System.err.printf(

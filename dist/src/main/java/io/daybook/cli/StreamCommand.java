@@ -226,7 +226,7 @@ final class StreamCommand extends Group {
                 int most = (int) Math.min(PAGE, left);
                 List<String> page = namespace.list(prefix, last, most).join();
                 for (String name : page) {
-                    out.line(output.json() ? Json.line(Map.of("name", name)) : name);
+                    out.line(output.json() ? JsonOutput.line(Map.of("name", name)) : name);
                     last = name;
                 }
                 left = page.size() < most ? 0 : left - most;
@@ -285,7 +285,7 @@ final class StreamCommand extends Group {
 
     static void print(Map<String, Object> fields, boolean json) {
         if (json) {
-            System.out.println(Json.line(fields));
+            System.out.println(JsonOutput.line(fields));
         } else {
             fields.forEach((name, value) -> System.out.printf("%-12s %s%n", name, value));
         }

@@ -50,7 +50,7 @@ final class StreamCursors extends Group {
                 row.put("holder", cursor.holder().isEmpty() ? "none" : cursor.holder());
                 row.put("updated", Instant.ofEpochMilli(cursor.updatedMillis()).toString());
                 if (output.json()) {
-                    System.out.println(Json.line(row));
+                    System.out.println(JsonOutput.line(row));
                 } else {
                     table.row(row.values().toArray());
                 }
@@ -93,7 +93,7 @@ final class StreamCursors extends Group {
             cursor.reset(offset).join();
             cursor.release().join();
             if (output.json()) {
-                System.out.println(Json.line(Map.of("cursor", cursor(), "offset", offset)));
+                System.out.println(JsonOutput.line(Map.of("cursor", cursor(), "offset", offset)));
             } else {
                 System.err.println("cursor %s of stream %s stands at offset %d".formatted(cursor(), name(), offset));
             }

@@ -26,7 +26,7 @@ final class Table {
                 for (int i = 0; i < headings.size(); i++) {
                     object.put(headings.get(i), row.get(i));
                 }
-                out.println(Json.line(object));
+                out.println(JsonOutput.line(object));
             }
             return;
         }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Everything that appends in one run: closed loops, one per lane, or one open loop with its pacer. One thread, the workload's. */
 final class Appenders implements AutoCloseable {
-    private final Gate gate;
+    private final LoadGate gate;
     private final List<ClosedLoop> closed = new ArrayList<>();
     private final @Nullable OpenLoop open;
     private final @Nullable ThreadLoop pacer;
@@ -25,7 +25,7 @@ final class Appenders implements AutoCloseable {
 
     /** As the other, by the clock as {@code pacing} says, or if that is null in closed loops. */
     Appenders(List<Appending> logs, LoadPlan plan, @Nullable Pacing pacing, Payloads payloads, Clock clock) {
-        this.gate = new Gate();
+        this.gate = new LoadGate();
         if (pacing != null) {
             pacer = ThreadLoop.start("db-bench-pacer", clock);
             open = new OpenLoop(pacer, logs, pacing, plan.window(), payloads, clock, gate);
@@ -54,7 +54,7 @@ final class Appenders implements AutoCloseable {
         closed.forEach(ClosedLoop::start);
     }
 
-    Gate gate() {
+    LoadGate gate() {
         return gate;
     }
 

@@ -20,7 +20,7 @@ final class ClosedLoop implements LoadLog.Acks {
     private final int window;
     private final Payloads payloads;
     private final Clock clock;
-    private final Gate gate;
+    private final LoadGate gate;
     private final Lane lane;
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
@@ -34,7 +34,7 @@ final class ClosedLoop implements LoadLog.Acks {
      * @param logs those whose acknowledgements come on {@code executor}
      * @param window appends outstanding on all of them together
      */
-    ClosedLoop(Executor executor, List<Appending> logs, int window, Payloads payloads, Clock clock, Gate gate) {
+    ClosedLoop(Executor executor, List<Appending> logs, int window, Payloads payloads, Clock clock, LoadGate gate) {
         this.executor = executor;
         this.logs = List.copyOf(logs);
         this.byNumber =

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Lane {
     private final Clock clock;
-    private final Gate gate;
+    private final LoadGate gate;
     private final Histogram latencies = Latencies.histogram(); // the lane's thread
     private final AtomicLong acknowledged = new AtomicLong(); // written by the lane's thread alone
     private final AtomicLong ended = new AtomicLong(); // likewise; failures count too
 
-    Lane(Clock clock, Gate gate) {
+    Lane(Clock clock, LoadGate gate) {
         this.clock = clock;
         this.gate = gate;
     }

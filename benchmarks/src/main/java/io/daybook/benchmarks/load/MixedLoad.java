@@ -39,13 +39,13 @@ public final class MixedLoad implements Workload {
     private static final class CatchUp {
         private final LoadRun run;
         private final List<Appending> logs;
-        private final Gate gate;
+        private final LoadGate gate;
         private final AtomicLong delivered = new AtomicLong();
         private final AtomicLong measured = new AtomicLong();
         private final Verification found = new Verification();
         private CompletableFuture<@Nullable Void> ended = CompletableFuture.completedFuture(null);
 
-        CatchUp(LoadRun run, List<Appending> logs, Gate gate) {
+        CatchUp(LoadRun run, List<Appending> logs, LoadGate gate) {
             this.run = run;
             this.logs = logs;
             this.gate = gate;

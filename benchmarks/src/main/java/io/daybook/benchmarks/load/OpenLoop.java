@@ -28,7 +28,7 @@ final class OpenLoop implements LoadLog.Acks {
     private final int outstandingMax;
     private final Payloads payloads;
     private final Clock clock;
-    private final Gate gate;
+    private final LoadGate gate;
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
     private long startNanos; // set before the first append, then constant
@@ -49,7 +49,7 @@ final class OpenLoop implements LoadLog.Acks {
             int outstandingMax,
             Payloads payloads,
             Clock clock,
-            Gate gate) {
+            LoadGate gate) {
         this.pacer = pacer;
         this.logs = List.copyOf(logs);
         this.pacing = pacing;

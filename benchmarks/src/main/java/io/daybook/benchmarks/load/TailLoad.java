@@ -139,7 +139,7 @@ public final class TailLoad implements Workload {
      * @param lastOnly only those that are their log's last before a pause
      * @param into of whoever delivers, one at a time
      */
-    private record Timing(OpenLoop open, Gate gate, long first, boolean lastOnly, Histogram into) {
+    private record Timing(OpenLoop open, LoadGate gate, long first, boolean lastOnly, Histogram into) {
         void delivered(int index, long position, Clock clock) {
             if (gate.measuring() && position >= first) {
                 long n = open.place(index, position - first);

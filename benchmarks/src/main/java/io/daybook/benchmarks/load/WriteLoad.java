@@ -32,7 +32,7 @@ public final class WriteLoad implements Workload {
      */
     static double measure(LoadRun run, Appenders appenders, Map<String, Object> row) {
         LoadPlan plan = run.plan();
-        Gate gate = appenders.gate();
+        LoadGate gate = appenders.gate();
         appenders.start();
         run.watch().begin("warming up", run.target().recordsWord(), -1);
         pass(run, plan.warmup(), gate, appenders::acknowledged);
@@ -53,7 +53,7 @@ public final class WriteLoad implements Workload {
         return seconds;
     }
 
-    private static void pass(LoadRun run, Duration time, Gate gate, LongSupplier done) {
+    private static void pass(LoadRun run, Duration time, LoadGate gate, LongSupplier done) {
         run.watch().pause(run.clock(), time.toNanos(), gate.failed(), done);
         while (done.getAsLong() == 0) {
             run.watch().pause(run.clock(), Watch.TICK_NANOS / 10, gate.failed(), done);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ClosedLoopTest {
     private final VirtualLoop loop = new VirtualLoop();
-    private final Gate gate = new Gate();
+    private final LoadGate gate = new LoadGate();
     private final Payloads payloads = new Payloads(64, 1);
 
     private ClosedLoop closed(int window, LoadLog... logs) {

@@ -13,7 +13,7 @@ class OpenLoopTest {
     private static final long SECOND = 1000 * MILLISECOND;
 
     private final VirtualLoop loop = new VirtualLoop();
-    private final Gate gate = new Gate();
+    private final LoadGate gate = new LoadGate();
     private final Payloads payloads = new Payloads(64, 1);
 
     private OpenLoop open(double rate, int outstandingMax, SlowLog... logs) {

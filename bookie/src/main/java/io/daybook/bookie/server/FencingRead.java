@@ -54,7 +54,7 @@ final class FencingRead<T> implements FenceAnswer, ReadAnswer<T> {
 
     @Override
     public void failed(HostedLedger ledger, Status status) {
-        answer = Answers.refusal(context.request(), status);
+        answer = StatusResponses.refusal(context.request(), status);
         answerIfDurable();
     }
 

@@ -41,7 +41,7 @@ final class GroupRequest {
     void begin() {
         ByteBuf entries = request.entries();
         if (!EntryGroup.wellFormed(entries, request.count(), EntryHeader.IDS_SIZE)) {
-            complete(Answers.refusal(request, Status.BAD_REQUEST), charge);
+            complete(StatusResponses.refusal(request, Status.BAD_REQUEST), charge);
             return;
         }
         FrameAppend shared = session.home().ledgers().share(entries);

@@ -103,14 +103,14 @@ final class PeerAccess {
         }
         if (unreadable) {
             unreadable = false;
-            session.reply(Answers.refusal(request, Status.IO_ERROR));
+            session.reply(StatusResponses.refusal(request, Status.IO_ERROR));
             return true;
         }
         if (request instanceof Request.Auth || may(request, who, follow(current, who))) {
             return false;
         }
         denied(request);
-        session.reply(Answers.refusal(request, Status.UNAUTHORIZED));
+        session.reply(StatusResponses.refusal(request, Status.UNAUTHORIZED));
         return true;
     }
 
@@ -234,7 +234,7 @@ final class PeerAccess {
             request.release();
             session.reply(new Response.Plain(request.tag(), request.operation(), Status.UNAUTHORIZED));
         } else if (ours || request.operation() == Operation.ADD || request.operation() == Operation.READ) {
-            session.reply(Answers.refusal(request, Status.UNAUTHORIZED));
+            session.reply(StatusResponses.refusal(request, Status.UNAUTHORIZED));
         } else {
             request.release();
             session.close("it has not proved who it is"); // v2 has no other answer here

@@ -29,6 +29,6 @@ record RequestContext(Session session, Request request, int charge, ServerLoop o
 
     /** Answers with nothing but a status, and releases what the request holds. */
     void refuse(Status status) {
-        answer(Answers.refusal(request, status));
+        answer(StatusResponses.refusal(request, status));
     }
 }

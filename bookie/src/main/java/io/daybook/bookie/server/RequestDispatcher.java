@@ -267,7 +267,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         } else if (request instanceof Request.BookieInfo info) {
             info(context, info);
         } else if (request instanceof Request.Auth auth) {
-            context.answer(new Response.Auth(auth.tag(), Status.OK, Answers.AUTH_DISABLED, new byte[0]));
+            context.answer(new Response.Auth(auth.tag(), Status.OK, StatusResponses.AUTH_DISABLED, new byte[0]));
         } else if (request instanceof Request.StartTls) {
             context.refuse(Status.BAD_REQUEST); // this bookie has no TLS
         } else if (request instanceof Request.Refused refused) {

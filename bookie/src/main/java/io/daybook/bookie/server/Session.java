@@ -150,7 +150,7 @@ final class Session implements ConnHandler {
         int charge = charge(request);
         if (isPoll(request)) {
             if (polls >= limits.pollsPerConnection() || !home.admitsPoll()) {
-                send(Answers.refusal(request, Status.BUSY));
+                send(StatusResponses.refusal(request, Status.BUSY));
                 return;
             }
             polls++;
@@ -200,7 +200,7 @@ final class Session implements ConnHandler {
     void startTls(Request.StartTls request) {
         Response accepted = new Response.Plain(request.tag(), request.operation(), Status.OK);
         if (!conn.secureAfter(WireV3.encode(accepted, dispatcher.allocator()))) {
-            reply(Answers.refusal(request, Status.BAD_REQUEST));
+            reply(StatusResponses.refusal(request, Status.BAD_REQUEST));
         }
     }
 

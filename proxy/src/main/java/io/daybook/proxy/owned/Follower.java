@@ -92,7 +92,7 @@ final class Follower implements StreamReader {
     }
 
     /** What a caller waits for. */
-    private record Request(int maxRecords, long maxBytes, long untilNanos, Promise<Records> answer) {}
+    private record StreamTask(int maxRecords, long maxBytes, long untilNanos, Promise<Records> answer) {}
 
     @Override
     public CompletableFuture<Records> next(int maxRecords, long maxBytes, Duration maxWait) {
@@ -101,13 +101,13 @@ final class Follower implements StreamReader {
             long wait = maxWait.compareTo(Duration.ofDays(1)) > 0
                     ? Duration.ofDays(1).toNanos()
                     : maxWait.toNanos();
-            serve(new Request(maxRecords, maxBytes, loop.clock().nanos() + wait, answer), true);
+            serve(new StreamTask(maxRecords, maxBytes, loop.clock().nanos() + wait, answer), true);
         });
         return answer;
     }
 
     /** @param patient whether to wait for a tail that is being opened */
-    private void serve(Request request, boolean patient) {
+    private void serve(StreamTask request, boolean patient) {
         if (closed) {
             request.answer()
                     .completeExceptionally(new StreamException.Closed(
@@ -141,7 +141,7 @@ final class Follower implements StreamReader {
         }
     }
 
-    private void readOwn(StreamReader reader, Request request) {
+    private void readOwn(StreamReader reader, StreamTask request) {
         reading = true;
         Futures.whenDone(
                 reader.next(request.maxRecords(), request.maxBytes(), Duration.ofNanos(left(request))),
@@ -171,11 +171,11 @@ final class Follower implements StreamReader {
         return Math.max(offset, knownTail);
     }
 
-    private long left(Request request) {
+    private long left(StreamTask request) {
         return Math.max(0, request.untilNanos() - loop.clock().nanos());
     }
 
-    private void ride(SharedTail tail, Request request) {
+    private void ride(SharedTail tail, StreamTask request) {
         Records records = tail.take(offset, request.maxRecords(), request.maxBytes());
         if (records != null) {
             offset = records.endOffset(offset);
@@ -192,12 +192,12 @@ final class Follower implements StreamReader {
     /** For the next records of a tail, or its end. */
     private final class Waiting implements Runnable {
         private final SharedTail tail;
-        private final Request request;
+        private final StreamTask request;
         private final Runnable otherwise;
         private Loop.@Nullable Timer timer;
 
         /** @param otherwise what to do when the time is up */
-        Waiting(SharedTail tail, Request request, Runnable otherwise) {
+        Waiting(SharedTail tail, StreamTask request, Runnable otherwise) {
             this.tail = tail;
             this.request = request;
             this.otherwise = otherwise;

@@ -30,8 +30,8 @@ final class OrderedAppends implements Appends {
     private final String self;
     private final int hops;
     private final Loop loop;
-    private final ArrayDeque<Request> waiting = new ArrayDeque<>();
-    private final ArrayDeque<Request> underWay = new ArrayDeque<>();
+    private final ArrayDeque<StreamTask> waiting = new ArrayDeque<>();
+    private final ArrayDeque<StreamTask> underWay = new ArrayDeque<>();
     private Target target;
     private @Nullable Appends owner; // another proxy, if the caller cannot reach it
     private int turns; // how often the stream was looked for somewhere else
@@ -48,14 +48,14 @@ final class OrderedAppends implements Appends {
         this.loop = loop;
     }
 
-    private static final class Request {
+    private static final class StreamTask {
         private final List<LogRecord> records;
         private final AppendOptions options;
         private final Promise<AppendResult> answer;
         private @Nullable AppendResult result;
         private @Nullable Throwable failure;
 
-        Request(List<LogRecord> records, AppendOptions options, Promise<AppendResult> answer) {
+        StreamTask(List<LogRecord> records, AppendOptions options, Promise<AppendResult> answer) {
             this.records = records;
             this.options = options;
             this.answer = answer;
@@ -88,7 +88,7 @@ final class OrderedAppends implements Appends {
         }
 
         /** Whether this one is certainly refused if {@code before} is: for its number, which would leave a hole, or because it has the same conditions. */
-        boolean goesAlongWith(Request before) {
+        boolean goesAlongWith(StreamTask before) {
             ProducerSequence last = before.options.producer();
             ProducerSequence next = options.producer();
             if (last != null && next != null) {
@@ -108,7 +108,7 @@ final class OrderedAppends implements Appends {
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
         Promise<AppendResult> answer = loop.promise();
         loop.run(() -> {
-            waiting.add(new Request(records, options, answer));
+            waiting.add(new StreamTask(records, options, answer));
             sendWaiting();
         });
         return answer;
@@ -121,8 +121,8 @@ final class OrderedAppends implements Appends {
 
     private void sendWaiting() {
         while (!waiting.isEmpty()) {
-            Request next = waiting.element();
-            Request before = underWay.peekLast();
+            StreamTask next = waiting.element();
+            StreamTask before = underWay.peekLast();
             if (over) {
                 waiting.remove();
                 next.answer.completeExceptionally(behindFailure());
@@ -135,7 +135,7 @@ final class OrderedAppends implements Appends {
         }
     }
 
-    private void send(Request request) {
+    private void send(StreamTask request) {
         underWay.add(request);
         Appends elsewhere = owner;
         CompletableFuture<AppendResult> appended = elsewhere == null
@@ -161,15 +161,15 @@ final class OrderedAppends implements Appends {
         while (!underWay.isEmpty() && underWay.element().result != null) {
             underWay.remove().tell();
         }
-        Request first = underWay.peek();
+        StreamTask first = underWay.peek();
         Throwable failure = first == null ? null : first.failure;
         if (failure == null) {
             sendWaiting();
-        } else if (underWay.stream().allMatch(Request::isDone)) { // those behind it are refused in a moment
+        } else if (underWay.stream().allMatch(StreamTask::isDone)) { // those behind it are refused in a moment
             if (!findOwner(failure)) {
                 over = true;
                 leaveOwner();
-                underWay.forEach(Request::tell);
+                underWay.forEach(StreamTask::tell);
                 underWay.clear();
             }
             sendWaiting();
@@ -178,7 +178,7 @@ final class OrderedAppends implements Appends {
 
     /** Has all that is under way sent again where the stream is, if the caller cannot do that himself and nothing was stored; else false. */
     private boolean findOwner(Throwable failure) {
-        if (turns == TURNS_MAX || !underWay.stream().allMatch(Request::isCertainlyNotStored)) {
+        if (turns == TURNS_MAX || !underWay.stream().allMatch(StreamTask::isCertainlyNotStored)) {
             return false;
         }
         String has = Refusals.proxyBehind(failure);
@@ -195,8 +195,8 @@ final class OrderedAppends implements Appends {
         turns++;
         stopped = false;
         while (!underWay.isEmpty()) {
-            Request last = underWay.removeLast();
-            waiting.addFirst(new Request(last.records, last.options, last.answer));
+            StreamTask last = underWay.removeLast();
+            waiting.addFirst(new StreamTask(last.records, last.options, last.answer));
         }
         return true;
     }

@@ -115,7 +115,7 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Appends as {@link StreamWriter#append} does. Fails with Owned, too, if another process has the stream and keeps it. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
-        return ask(stream, Request.bytes(records), true, writer -> writer.append(records, options));
+        return ask(stream, StreamTask.bytes(records), true, writer -> writer.append(records, options));
     }
 
     /** As the other, but does not try again: for callers who have handed in more behind it, and keep it in order themselves. */
@@ -129,7 +129,7 @@ public final class OwnedStreams implements AutoCloseable {
             List<LogRecord> records,
             AppendOptions options,
             Supplier<@Nullable StreamException> refusal) {
-        return ask(stream, Request.bytes(records), false, writer -> {
+        return ask(stream, StreamTask.bytes(records), false, writer -> {
             StreamException refused = refusal.get();
             return refused == null ? writer.append(records, options) : CompletableFuture.failedFuture(refused);
         });
@@ -172,12 +172,12 @@ public final class OwnedStreams implements AutoCloseable {
     private <T> CompletableFuture<T> ask(
             Target stream, long bytes, boolean again, Function<StreamWriter, CompletableFuture<T>> step) {
         Promise<T> answer = loop.promise();
-        Request<T> request = new Request<>(stream, bytes, again, step, answer);
+        StreamTask<T> request = new StreamTask<>(stream, bytes, again, step, answer);
         loop.run(() -> quotas.admit(stream, bytes, () -> serve(request), answer::completeExceptionally));
         return answer;
     }
 
-    private <T> void serve(Request<T> request) {
+    private <T> void serve(StreamTask<T> request) {
         if (closed) {
             request.answer()
                     .completeExceptionally(
@@ -217,7 +217,7 @@ public final class OwnedStreams implements AutoCloseable {
         }
     }
 
-    private <T> void serve(Request<T> request, Owned owned, StreamWriter writer) {
+    private <T> void serve(StreamTask<T> request, Owned owned, StreamWriter writer) {
         Target target = request.target();
         if (target.id() != 0 && target.id() != writer.stream().value()) {
             findAnew(request, owned);
@@ -243,7 +243,7 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /** The caller knows another stream by the name than we do: one of us is late. */
-    private <T> void findAnew(Request<T> request, Owned owned) {
+    private <T> void findAnew(StreamTask<T> request, Owned owned) {
         Target target = request.target();
         onLoop(namespace.open(target.name()), (present, failure) -> {
             if (present != null && present.id().value() == target.id()) {

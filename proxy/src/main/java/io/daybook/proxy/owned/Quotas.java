@@ -12,15 +12,15 @@ final class Quotas {
     private final Limits limits;
     private final Loop loop;
     private final OwnedMetrics metrics;
-    private final TreeMap<String, Pacing> streams = new TreeMap<>();
-    private final TreeMap<String, Pacing> callers = new TreeMap<>();
-    private final Pacing total;
+    private final TreeMap<String, RateLimit> streams = new TreeMap<>();
+    private final TreeMap<String, RateLimit> callers = new TreeMap<>();
+    private final RateLimit total;
 
     Quotas(Limits limits, Loop loop, OwnedMetrics metrics) {
         this.limits = limits;
         this.loop = loop;
         this.metrics = metrics;
-        this.total = new Pacing(limits.totalRate(), loop);
+        this.total = new RateLimit(limits.totalRate(), loop);
     }
 
     /** Does {@code step} now or soon, in the order of a caller's calls for a stream, or has it refused; what is refused counts nowhere. What appends nothing is not held up. */
@@ -30,8 +30,8 @@ final class Quotas {
             return;
         }
         String name = target.name();
-        Pacing stream = streams.computeIfAbsent(name, none -> new Pacing(limits.streamRate(), loop));
-        Pacing caller = callers.computeIfAbsent(target.caller(), none -> new Pacing(limits.callerRate(), loop));
+        RateLimit stream = streams.computeIfAbsent(name, none -> new RateLimit(limits.streamRate(), loop));
+        RateLimit caller = callers.computeIfAbsent(target.caller(), none -> new RateLimit(limits.callerRate(), loop));
         String excess = "more is appended to stream %s".formatted(name);
         Consumer<StreamException> refuseCaller = refusal -> {
             caller.giveBack(bytes);
@@ -48,7 +48,7 @@ final class Quotas {
     }
 
     private static void pass(
-            Pacing pacing,
+            RateLimit pacing,
             long bytes,
             Runnable step,
             Consumer<StreamException> refuse,
@@ -63,7 +63,7 @@ final class Quotas {
 
     /** Forgets who has been quiet. */
     void tidy() {
-        streams.values().removeIf(Pacing::isIdle);
-        callers.values().removeIf(Pacing::isIdle);
+        streams.values().removeIf(RateLimit::isIdle);
+        callers.values().removeIf(RateLimit::isIdle);
     }
 }

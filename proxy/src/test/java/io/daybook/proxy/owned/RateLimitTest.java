@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class PacingTest {
+class RateLimitTest {
     private static final int BYTES = 1_000 - 256; // a request costs 256 bytes more
     private final SimWorld world = new SimWorld(1, SimMode.SLOW_LINKS, SimFaults.none());
     private final Loop loop = world.node("proxy").loop("proxy");
     private final List<Integer> passed = new ArrayList<>();
 
-    private int offer(Pacing pacing, int from, int count) {
+    private int offer(RateLimit pacing, int from, int count) {
         int refused = 0;
         for (int i = from; i < from + count; i++) {
             int number = i;
@@ -28,7 +28,7 @@ class PacingTest {
 
     @Test
     void twoSecondsWorthPassAtOnceAndWhatComesBehindWaitsInItsOrderOrIsRefused() {
-        Pacing pacing = new Pacing(10_000, loop); // ten requests a second
+        RateLimit pacing = new RateLimit(10_000, loop); // ten requests a second
         int[] refused = new int[1];
         loop.execute(() -> refused[0] = offer(pacing, 0, 40));
         world.runFor(Duration.ofMillis(1));
@@ -47,7 +47,7 @@ class PacingTest {
 
     @Test
     void withoutARateAllPasses() {
-        Pacing pacing = new Pacing(0, loop);
+        RateLimit pacing = new RateLimit(0, loop);
         assertThat(offer(pacing, 0, 1_000)).isZero();
         assertThat(passed).hasSize(1_000);
     }

@@ -3,7 +3,7 @@ package io.daybook.benchmarks.load;
 import java.util.concurrent.CompletableFuture;
 
 /** Tells all that append when to count, and when to stop; and remembers what went wrong first. Safe from any thread. */
-final class Gate {
+final class LoadGate {
     private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
 
     private volatile boolean measuring;

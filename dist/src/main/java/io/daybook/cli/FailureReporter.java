@@ -18,7 +18,7 @@ import picocli.CommandLine.RunLast;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Turns whatever ends a command into one sentence on standard error and the documented exit code. */
-final class Problems implements IParameterExceptionHandler, IExecutionExceptionHandler {
+final class FailureReporter implements IParameterExceptionHandler, IExecutionExceptionHandler {
     private static final Pattern CHOICE =
             Pattern.compile("expected one of \\[(.*)] \\(case-insensitive\\) but was '(.*)'");
 
@@ -81,7 +81,7 @@ final class Problems implements IParameterExceptionHandler, IExecutionExceptionH
             return end(failure);
         }
         if (problem instanceof DaybookException known) {
-            return end(known.getMessage(), Failures.exitCode(known));
+            return end(known.getMessage(), FailureCodes.exitCode(known));
         }
         Throwable io = problem instanceof UncheckedIOException ? problem.getCause() : problem;
         if (io instanceof IOException failure) {

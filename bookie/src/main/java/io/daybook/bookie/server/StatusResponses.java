@@ -7,11 +7,11 @@ import io.daybook.ledger.protocol.Status;
 import java.util.List;
 
 /** The answer of the right form to a request that gets nothing but a status. */
-final class Answers {
+final class StatusResponses {
     /** What a bookie without authentication calls it; stock clients know the name. */
     static final String AUTH_DISABLED = "AuthDisabledPlugin";
 
-    private Answers() {}
+    private StatusResponses() {}
 
     /** Releases what {@code request} holds. */
     static Response refusal(Request request, Status status) {

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Entry ids as ranges without holes; ids are added in ascending order. */
-final class EntryRanges {
+final class AscendingRanges {
     private final List<Range> ranges = new ArrayList<>();
     private long count;
 

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.daybook.admin.JsonAnswer;
 
 /** Writes values as one line of JSON. */
-final class Json {
+final class JsonOutput {
 
-    private Json() {}
+    private JsonOutput() {}
 
     /** One line for {@code value}: maps, collections, numbers, booleans, null; all else as text. */
     static String line(Object value) {

@@ -4,7 +4,7 @@ import io.daybook.base.exec.Loop;
 import java.util.ArrayDeque;
 
 /** Lets so many bytes a second pass, and two seconds' worth at once. What comes faster waits in its order, for a second at most. Belongs to the loop. */
-final class Pacing {
+final class RateLimit {
     private static final double NANOS = 1e9;
     private static final long BURST_NANOS = 2_000_000_000;
     private static final long WAIT_NANOS_MAX = 1_000_000_000;
@@ -16,7 +16,7 @@ final class Pacing {
     private long paidNanos; // when the rate will have caught up with what has passed
 
     /** @param bytesPerSecond 0: any */
-    Pacing(long bytesPerSecond, Loop loop) {
+    RateLimit(long bytesPerSecond, Loop loop) {
         this.bytesPerSecond = bytesPerSecond;
         this.loop = loop;
         this.paidNanos = loop.clock().nanos();

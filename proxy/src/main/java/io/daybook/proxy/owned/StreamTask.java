@@ -15,7 +15,7 @@ import java.util.function.Function;
  * @param bytes how much it holds while it waits
  * @param again whether to try once more where our ownership turns out to have ended before anything was done
  */
-record Request<T>(
+record StreamTask<T>(
         Target target,
         long bytes,
         boolean again,
@@ -30,7 +30,7 @@ record Request<T>(
         return records.size() + content; // an empty record is one, too
     }
 
-    Request<T> forTheLastTime() {
-        return new Request<>(target, bytes, false, step, answer);
+    StreamTask<T> forTheLastTime() {
+        return new StreamTask<>(target, bytes, false, step, answer);
     }
 }

@@ -9,8 +9,8 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.stream.StreamException;
 
 /** Which exit code each failure of the libraries means. */
-final class Failures {
-    private Failures() {}
+final class FailureCodes {
+    private FailureCodes() {}
 
     static int exitCode(DaybookException failure) {
         if (failure instanceof LedgerException ledger) {
