@@ -26,7 +26,8 @@ public abstract class AddGroup implements DurableLog.Completion {
     private @Nullable ByteBuf entries; // null once the journal has them or the group was refused
     private @Nullable FrameAppend frame; // whose buffer the entries are, narrowed to them
     private @Nullable HostedLedger ledger; // null until a ledger takes the group
-    private long waitsSince; // reading of the loop's clock when the store had no room for it
+    private boolean lackedRoom;
+    private long lacksRoomSince; // reading of the loop's clock
 
     /**
      * One entry. Takes {@code entry} over.
@@ -198,11 +199,12 @@ public abstract class AddGroup implements DurableLog.Completion {
         owner.ended();
     }
 
-    final long waitsSince() {
-        return waitsSince;
-    }
-
-    final void waitsSince(long nanos) {
-        waitsSince = nanos;
+    /** The store has no room for it at {@code now}; returns the nanoseconds since the first time. */
+    final long foundNoRoom(long now) {
+        if (!lackedRoom) {
+            lackedRoom = true;
+            lacksRoomSince = now;
+        }
+        return now - lacksRoomSince;
     }
 }

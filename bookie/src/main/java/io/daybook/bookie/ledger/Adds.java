@@ -101,9 +101,8 @@ final class Adds {
     // ---- into the write cache and the journal
 
     private void put(HostedLedger ledger, AddGroup group) {
-        if (!tryPut(ledger, group)) {
+        if (!tryPut(ledger, group) && !refuseIfOverdue(group)) {
             ledger.began();
-            group.waitsSince(loop.clock().nanos());
             withoutRoom.add(group);
             scheduleRetry();
         }
@@ -232,10 +231,11 @@ final class Adds {
         }
     }
 
+    /** Tries each at most once: one that looks for a copy may be back in the queue at once, and room is only made between tasks. */
     private void retry() {
-        long now = loop.clock().nanos();
-        for (AddGroup group = withoutRoom.peek(); group != null; group = withoutRoom.peek()) {
-            if (!retry(group, now - group.waitsSince() > ROOM_WAIT_MAX_NANOS)) {
+        for (int left = withoutRoom.size(); left > 0 && !withoutRoom.isEmpty(); left--) {
+            AddGroup group = withoutRoom.element();
+            if (!retry(group)) {
                 scheduleRetry();
                 return;
             }
@@ -245,20 +245,26 @@ final class Adds {
     }
 
     /** False if the group has to wait on. */
-    private boolean retry(AddGroup group, boolean lastTry) {
+    private boolean retry(AddGroup group) {
         HostedLedger ledger = group.ledger();
         Status refusal = ledger.refusal(group); // a fence may have come meanwhile (R15)
         if (refusal != null) {
             group.refuse(refusal);
         } else if (EntryHeader.entryId(group.entries()) <= ledger.lastEntry()) {
             lookForCopy(ledger, group); // and so may another copy
-        } else if (!tryPut(ledger, group)) {
-            if (!lastTry) {
-                return false;
-            }
-            group.refuse(Status.BUSY);
+        } else {
+            return tryPut(ledger, group) || refuseIfOverdue(group);
         }
         return true;
+    }
+
+    /** For a group that has found no room; false if it may wait on. */
+    private boolean refuseIfOverdue(AddGroup group) {
+        boolean overdue = group.foundNoRoom(loop.clock().nanos()) > ROOM_WAIT_MAX_NANOS;
+        if (overdue) {
+            group.refuse(Status.BUSY);
+        }
+        return overdue;
     }
 
     /** Ends the adds that wait for room. */

@@ -1,5 +1,7 @@
 package io.daybook.bookie.ledger;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.DurableLog.Kind;
@@ -232,6 +234,24 @@ final class AddsTest {
         bench.world.runFor(Duration.ofSeconds(5));
 
         assertThat(late.status).isEqualTo(Status.BUSY);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anAddThatFillsAGapWaitsNoLongerForRoomThanOthers(boolean missesAtOnce) {
+        bench.open(60);
+        bench.store.missesAtOnce(missesAtOnce);
+        bench.add(7, 5, "012345678901234");
+        LedgerBench.Call first = bench.add(7, 1, "012345678901234");
+        bench.world.runFor(Duration.ofSeconds(3));
+        LedgerBench.Call second = bench.add(7, 2, "012345678901234");
+
+        bench.world.runFor(Duration.ofSeconds(2));
+        bench.store.flushed();
+        bench.settle();
+
+        assertThat(first.status).isEqualTo(Status.BUSY);
+        assertThat(second.status).isEqualTo(Status.OK);
     }
 
     @Test

@@ -27,10 +27,16 @@ public final class MemoryEntryStore implements EntryStore {
     private final long bytesMax;
     private final TreeMap<String, String> damaged = new TreeMap<>();
     private long bytes;
+    private boolean missesAtOnce;
 
     /** A store with room for {@code bytesMax} bytes of entries. */
     public MemoryEntryStore(long bytesMax) {
         this.bytesMax = bytesMax;
+    }
+
+    /** Whether a read knows at once that an entry is missing, as the real store does for a ledger that it has just removed. */
+    public void missesAtOnce(boolean on) {
+        missesAtOnce = on;
     }
 
     @Override
@@ -66,6 +72,9 @@ public final class MemoryEntryStore implements EntryStore {
 
     @Override
     public Promise<ReadOutcome> read(long ledgerId, long entryId, Loop owner) {
+        if (missesAtOnce && entry(ledgerId, entryId) == null) {
+            return owner.completed(ReadOutcome.MISSING);
+        }
         return later(owner, () -> {
             String reason = damaged.get(ledgerId + "/" + entryId);
             if (reason != null) {
