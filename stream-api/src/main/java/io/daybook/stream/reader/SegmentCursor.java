@@ -217,12 +217,7 @@ final class SegmentCursor implements AutoCloseable {
                 continue;
             }
             try {
-                RecordBatch batch = RecordBatch.parse(entry.payload());
-                if (check(batch, entry.entryId())) {
-                    batches.add(batch);
-                } else {
-                    batch.close();
-                }
+                take(entry, batches);
                 nextEntry = entry.entryId() + 1;
             } catch (StreamException bad) {
                 if (bad instanceof StreamException.Corrupt && skipped.contains(Gap.Reason.CORRUPT)) {
@@ -243,7 +238,22 @@ final class SegmentCursor implements AutoCloseable {
         }
     }
 
-    /** Whether the batch is to be delivered; fails if it does not belong here, closing it. */
+    /** Adds the batch of {@code entry} to {@code batches} if it is to be delivered. Takes the entry over, also when it throws. */
+    private void take(LedgerEntry entry, List<RecordBatch> batches) {
+        RecordBatch batch = RecordBatch.parse(entry.payload());
+        boolean delivered = false;
+        try {
+            delivered = check(batch, entry.entryId());
+        } finally {
+            if (delivered) {
+                batches.add(batch);
+            } else {
+                batch.close();
+            }
+        }
+    }
+
+    /** Whether the batch is to be delivered; fails if it is damaged or does not belong here. */
     private boolean check(RecordBatch batch, long entry) {
         BatchHeader header = batch.header();
         boolean follows = (positioned ? header.baseOffset() == position : header.baseOffset() <= position)
@@ -265,7 +275,6 @@ final class SegmentCursor implements AutoCloseable {
             wrong = "stands where the segment's start must be";
         }
         if (wrong != null) {
-            batch.close();
             throw new StreamException.Corrupt(
                     "entry %d of ledger %s of stream %s %s: %s"
                             .formatted(entry, segment.ledger(), stream, wrong, batch),
