@@ -10,7 +10,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which bookies of the last fragment have been fenced, the last entry that each has shown, and the highest confirmed id they knew: step 3
+ * Which bookies of the last fragment have been fenced, the last entry that each has shown, and the highest confirmed id they knew: the fence step
  * of a recovery (R48). Counts only; belongs to one attempt.
  */
 final class FenceQuorum {

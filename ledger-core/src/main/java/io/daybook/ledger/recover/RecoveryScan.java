@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries on from the highest confirmed one, and counts what bookies say of each: step 5 of a recovery (R48). Verdicts fall in id
+ * Reads entries on from the highest confirmed one, and counts what bookies say of each: the read step of a recovery (R48). Verdicts fall in id
  * order; what is known of later entries waits.
  *
  * <p>Where each bookie has each entry, they come in bulk from one bookie as far as a bookie has shown entries at the fence: a copy proves

@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes recovered entries to their whole write sets, and replaces bookies that fail on the way, in secret: steps 6 and 7 of a
+ * Writes recovered entries to their whole write sets, and replaces bookies that fail on the way, in secret: the write-back step of a
  * recovery (R48, R49, R52). Belongs to one attempt.
  *
  * <p><b>Buffers.</b> Owns the copies it is given until each is on an ack quorum.
@@ -187,7 +187,7 @@ final class WriteBack {
         effects.writeBack(attempt, ensemble.member(slot), slot, ensemble.tenure(slot), entry, window.body(entry));
     }
 
-    /** {@code committed} with the local fragments behind it, or in place of one that starts at the same entry (R48 step 9). */
+    /** {@code committed} with the local fragments behind it, or in place of one that starts at the same entry (R48). */
     List<Fragment> merged(List<Fragment> committed) {
         List<Fragment> fragments = new ArrayList<>(committed);
         for (Map.Entry<Long, List<BookieId>> secret : local.entrySet()) {
