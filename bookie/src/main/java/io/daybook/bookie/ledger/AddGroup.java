@@ -199,12 +199,17 @@ public abstract class AddGroup implements DurableLog.Completion {
         owner.ended();
     }
 
-    /** The store has no room for it at {@code now}; returns the nanoseconds since the first time. */
-    final long foundNoRoom(long now) {
-        if (!lackedRoom) {
-            lackedRoom = true;
-            lacksRoomSince = now;
-        }
-        return now - lacksRoomSince;
+    /** Whether the store has had no room for it before. */
+    final boolean lackedRoom() {
+        return lackedRoom;
+    }
+
+    final long lacksRoomSince() {
+        return lacksRoomSince;
+    }
+
+    final void lacksRoomSince(long nanos) {
+        lackedRoom = true;
+        lacksRoomSince = nanos;
     }
 }

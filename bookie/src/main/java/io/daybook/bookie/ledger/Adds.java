@@ -101,10 +101,8 @@ final class Adds {
     // ---- into the write cache and the journal
 
     private void put(HostedLedger ledger, AddGroup group) {
-        if (!tryPut(ledger, group) && !refuseIfOverdue(group)) {
-            ledger.began();
-            withoutRoom.add(group);
-            scheduleRetry();
+        if (!tryPut(ledger, group)) {
+            waitForRoom(ledger, group);
         }
     }
 
@@ -221,6 +219,21 @@ final class Adds {
      * connections they came over; how long they do is bounded here.
      */
 
+    private void waitForRoom(HostedLedger ledger, AddGroup group) {
+        long now = loop.clock().nanos();
+        if (!group.lackedRoom()) {
+            group.lacksRoomSince(now);
+            withoutRoom.addLast(group);
+        } else if (now - group.lacksRoomSince() <= ROOM_WAIT_MAX_NANOS) {
+            withoutRoom.addFirst(group); // where it was
+        } else {
+            group.refuse(Status.BUSY);
+            return;
+        }
+        ledger.began();
+        scheduleRetry();
+    }
+
     private void scheduleRetry() {
         if (!retryScheduled) {
             retryScheduled = true;
@@ -231,40 +244,23 @@ final class Adds {
         }
     }
 
-    /** Tries each at most once: one that looks for a copy may be back in the queue at once, and room is only made between tasks. */
+    /** From the oldest on, until one is back in the queue: room is only made between tasks. */
     private void retry() {
-        for (int left = withoutRoom.size(); left > 0 && !withoutRoom.isEmpty(); left--) {
-            AddGroup group = withoutRoom.element();
-            if (!retry(group)) {
-                scheduleRetry();
+        for (AddGroup group = withoutRoom.poll(); group != null; group = withoutRoom.poll()) {
+            HostedLedger ledger = group.ledger();
+            Status refusal = ledger.refusal(group); // a fence may have come meanwhile (R15)
+            if (refusal != null) {
+                group.refuse(refusal);
+            } else if (EntryHeader.entryId(group.entries()) <= ledger.lastEntry()) {
+                lookForCopy(ledger, group); // and so may another copy
+            } else {
+                put(ledger, group);
+            }
+            ledger.ended();
+            if (withoutRoom.peek() == group) {
                 return;
             }
-            withoutRoom.remove();
-            group.ledger().ended();
         }
-    }
-
-    /** False if the group has to wait on. */
-    private boolean retry(AddGroup group) {
-        HostedLedger ledger = group.ledger();
-        Status refusal = ledger.refusal(group); // a fence may have come meanwhile (R15)
-        if (refusal != null) {
-            group.refuse(refusal);
-        } else if (EntryHeader.entryId(group.entries()) <= ledger.lastEntry()) {
-            lookForCopy(ledger, group); // and so may another copy
-        } else {
-            return tryPut(ledger, group) || refuseIfOverdue(group);
-        }
-        return true;
-    }
-
-    /** For a group that has found no room; false if it may wait on. */
-    private boolean refuseIfOverdue(AddGroup group) {
-        boolean overdue = group.foundNoRoom(loop.clock().nanos()) > ROOM_WAIT_MAX_NANOS;
-        if (overdue) {
-            group.refuse(Status.BUSY);
-        }
-        return overdue;
     }
 
     /** Ends the adds that wait for room. */

@@ -1,7 +1,5 @@
 package io.daybook.bookie.ledger;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.DurableLog.Kind;
@@ -13,6 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Adds of one entry; groups are {@link AddGroupTest}'s. */
 final class AddsTest {
@@ -237,20 +237,20 @@ final class AddsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void anAddThatFillsAGapWaitsNoLongerForRoomThanOthers(boolean missesAtOnce) {
+    @CsvSource({"false, 2", "true, 2", "false, 6", "true, 6"})
+    void anAddThatFillsAGapWaitsNoLongerForRoomThanOthers(boolean missesAtOnce, int laterEntry) {
         bench.open(60);
         bench.store.missesAtOnce(missesAtOnce);
         bench.add(7, 5, "012345678901234");
         LedgerBench.Call first = bench.add(7, 1, "012345678901234");
         bench.world.runFor(Duration.ofSeconds(3));
-        LedgerBench.Call second = bench.add(7, 2, "012345678901234");
+        LedgerBench.Call second = bench.add(7, laterEntry, "012345678901234");
 
         bench.world.runFor(Duration.ofSeconds(2));
+        assertThat(first.status).isEqualTo(Status.BUSY);
         bench.store.flushed();
         bench.settle();
 
-        assertThat(first.status).isEqualTo(Status.BUSY);
         assertThat(second.status).isEqualTo(Status.OK);
     }
 
