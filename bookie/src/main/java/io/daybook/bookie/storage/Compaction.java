@@ -236,20 +236,35 @@ final class Compaction {
                 freed.complete(bytes); // these are counted when they are noted
                 return;
             }
-            then(entryLog.contents(file), contents -> {
-                if (!contents.complete()
-                        || !contents.notes().stream().allMatch(note -> isGone(note, file, forgotten))) {
-                    deleteFirst(forgotten);
-                    return;
+            // in a task of its own: the disk answers at once, and there may be thousands
+            Runnable next = () -> loop.execute(() -> guarded(() -> deleteFirst(forgotten)));
+            then(contents(file), contents -> {
+                if (contents.complete() && contents.notes().stream().allMatch(note -> isGone(note, file, forgotten))) {
+                    then(deleteUnnoted(contents), tried -> next.run());
+                } else {
+                    next.run();
                 }
-                then(entryLog.deleteListed(file.number()), gone -> {
-                    log.info(
-                            "entry-log file {} had deleted ledgers only and is deleted: a disk is full", file.number());
-                    deleted.put(file.number(), new FileContents(file.number(), true, contents.notes(), List.of()));
-                    readers.forEach(reader -> reader.forget(file.number()));
-                    deleteFirst(forgotten);
-                });
             });
+        }
+
+        /** Never fails: a file that stays must not hold up the others. */
+        private CompletionStage<Void> deleteUnnoted(FileContents contents) {
+            long file = contents.file();
+            return entryLog.deleteListed(file).handle((gone, failure) -> {
+                if (failure != null) {
+                    noteKept(file, String.valueOf(Futures.cause(failure).getMessage()));
+                } else {
+                    log.info("entry-log file {} had deleted ledgers only and is deleted: a disk is full", file);
+                    deleted.put(file, new FileContents(file, true, contents.notes(), List.of()));
+                    readers.forEach(reader -> reader.forget(file));
+                }
+                return null;
+            });
+        }
+
+        /** One that cannot be opened may be so for want of a right or a descriptor: it counts as incomplete, and its turn comes again. */
+        private CompletionStage<FileContents> contents(ListedFile file) {
+            return entryLog.contents(file).exceptionally(failure -> FileContents.lost(file.number()));
         }
 
         /** Whether nobody needs what a file says of a ledger, not even to know that older files have something that was deleted. */
@@ -304,11 +319,7 @@ final class Compaction {
                 return;
             }
             FileContents known = deleted.get(file.number());
-            // One that cannot be opened may be so for want of a right or a descriptor: its turn comes again.
-            CompletionStage<FileContents> reading = known != null
-                    ? loop.completed(known)
-                    : entryLog.contents(file).exceptionally(failure -> FileContents.lost(file.number()));
-            then(reading, contents -> {
+            then(known != null ? loop.completed(known) : contents(file), contents -> {
                 if (contents.complete()) {
                     empty(Emptying.of(contents), 0);
                 } else {
@@ -319,10 +330,14 @@ final class Compaction {
 
         /** Goes on without a file, in a task of its own: there may be thousands. */
         private void leave(long file, String why) {
+            noteKept(file, why);
+            loop.execute(() -> guarded(this::next));
+        }
+
+        private void noteKept(long file, String why) {
             if (unreadable.add(file)) {
                 log.warn("entry-log file {} keeps its room though little of it is needed: {}", file, why);
             }
-            loop.execute(() -> guarded(this::next));
         }
 
         /** Sees to the ledgers of a file, one after the other, from the one at {@code from}. */

@@ -14,6 +14,7 @@ import io.daybook.bookie.BookieException;
 import io.daybook.bookie.ReadOutcome;
 import io.daybook.bookie.disk.FileDisk;
 import io.daybook.bookie.index.EntryIndex;
+import io.daybook.bookie.index.ScarceIndex;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -29,6 +30,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +53,7 @@ final class StoreOnDiskTest {
     private EntryIndex index;
     private TieredEntryStore store;
     private StorageConfig config;
+    private Supplier<EntryIndex> indexes = () -> EntryIndex.rocks(config.indexDirectory(), DataSize.mebibytes(8), 256);
 
     @BeforeEach
     void open() throws Exception {
@@ -76,7 +80,7 @@ final class StoreOnDiskTest {
     }
 
     private void start() throws Exception {
-        index = EntryIndex.rocks(config.indexDirectory(), DataSize.mebibytes(8), 256);
+        index = indexes.get();
         FileDisk disk = new FileDisk(List.of());
         store = get(TieredEntryStore.open(config, disk, loops, index, ByteBufAllocator.DEFAULT, failures::add, main));
         get(on(
@@ -104,7 +108,7 @@ final class StoreOnDiskTest {
         return future.get(30, TimeUnit.SECONDS);
     }
 
-    private static <T> CompletableFuture<T> on(Loop loop, java.util.function.Supplier<CompletableFuture<T>> step) {
+    private static <T> CompletableFuture<T> on(Loop loop, Supplier<CompletableFuture<T>> step) {
         CompletableFuture<T> result = new CompletableFuture<>();
         loop.execute(() -> step.get().whenComplete((value, failure) -> {
             if (failure == null) {
@@ -235,6 +239,52 @@ final class StoreOnDiskTest {
     /** As after a disk was replaced: the files that it had are gone, here with some that are empty. */
     @Test
     void thousandsOfUnreadableFilesHoldUpNoCompaction() throws Exception {
+        int files = 2000;
+        writeFiles(files);
+        List<String> names = entryLogs();
+        for (int i = 0; i < names.size(); i++) {
+            Path file = entries().resolve(names.get(i));
+            Files.delete(file);
+            if (i % 2 == 0) {
+                Files.createFile(file);
+            }
+        }
+        start();
+        get(store.markSuspect(main));
+        get(store.clearSuspect(main));
+        removeLedgers(files);
+
+        get(store.compact(false, main));
+
+        assertThat(names).hasSizeGreaterThan(files / 2);
+        assertThat(index.files()).hasSizeBetween(names.size() / 2, names.size() / 2 + 10);
+    }
+
+    @Test
+    void aFullDiskIsFreedOfThousandsOfFilesThoughOneCannotBeOpened() throws Exception {
+        AtomicBoolean full = new AtomicBoolean();
+        writeFiles(2000);
+        indexes = () -> ScarceIndex.open(full);
+        start();
+        List<String> names = entryLogs();
+        removeLedgers(2000);
+        Path looping = entries().resolve(names.get(names.size() - 10));
+        Files.delete(looping);
+        Files.createSymbolicLink(looping, looping);
+        full.set(true);
+
+        assertThatThrownBy(() -> get(store.compact(true, main))).hasMessageContaining("no room");
+        get(store.compact(true, main));
+
+        full.set(false);
+        assertThat(names).hasSizeGreaterThan(1000);
+        assertThat(names)
+                .filteredOn(entryLogs()::contains)
+                .containsExactly(looping.getFileName().toString());
+    }
+
+    /** Writes so many ledgers into tiny files, and leaves the store stopped. */
+    private void writeFiles(int files) throws Exception {
         stop();
         StorageConfig usual = config;
         config = new StorageConfig(
@@ -246,7 +296,6 @@ final class StoreOnDiskTest {
                 DataSize.bytes(100), // a ledger each
                 usual.flushInterval());
         start();
-        int files = 2000;
         for (long ledgerId = 0; ledgerId < files; ledgerId++) {
             long ledger = ledgerId;
             Loop owner = loops.owners().of(ledger);
@@ -256,29 +305,16 @@ final class StoreOnDiskTest {
             }
         }
         stop();
-        List<String> names = entryLogs();
-        for (int i = 0; i < names.size(); i++) {
-            Path file = entries().resolve(names.get(i));
-            Files.delete(file);
-            if (i % 2 == 0) {
-                Files.createFile(file);
-            }
-        }
         config = usual;
-        start();
-        get(store.markSuspect(main));
-        get(store.clearSuspect(main));
-        for (long ledgerId = 0; ledgerId < files; ledgerId++) {
+    }
+
+    private void removeLedgers(int count) throws Exception {
+        for (long ledgerId = 0; ledgerId < count; ledgerId++) {
             long ledger = ledgerId;
             Loop owner = loops.owners().of(ledger);
             owner.execute(() -> store.remove(ledger, owner));
         }
         get(store.flush(main));
-
-        get(store.compact(false, main));
-
-        assertThat(names).hasSizeGreaterThan(files / 2);
-        assertThat(index.files()).hasSizeBetween(names.size() / 2, names.size() / 2 + 10);
     }
 
     private Path entries() {
