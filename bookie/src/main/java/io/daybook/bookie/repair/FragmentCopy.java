@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 final class FragmentCopy {
     private static final Logger LOG = LoggerFactory.getLogger(FragmentCopy.class);
-    private static final int SKIPPED_MAX = 100_000; // entries in one task of the loop that need nothing
+    private static final int AT_ONCE_MAX = 100_000; // entries in one task of the loop
     /** Of an entry, while bookies say that they are too busy: together about five seconds. */
     private static final int PAUSES_MAX = 10;
 
@@ -68,6 +68,7 @@ final class FragmentCopy {
     private long copied;
     private long bytes;
     private boolean waiting; // for the pace
+    private boolean queued; // a task that copies on
 
     /**
      * Who gets copies for a slot.
@@ -147,15 +148,15 @@ final class FragmentCopy {
     }
 
     private void copyOn() {
-        int skipped = 0;
+        long first = next;
         while (!result.isDone() && !waiting && next <= end) {
+            if (next - first >= AT_ONCE_MAX) {
+                copyOnLater();
+                return;
+            }
             List<BookieId> lacking = lacking(next);
             if (lacking.isEmpty()) {
                 next++;
-                if (++skipped == SKIPPED_MAX) {
-                    loop.execute(this::copyOn);
-                    return;
-                }
             } else if (pace.enter(this::onRoom)) {
                 open++;
                 underWay.add(next);
@@ -166,6 +167,16 @@ final class FragmentCopy {
         }
         if (open == 0 && next > end) {
             finish(null, null);
+        }
+    }
+
+    private void copyOnLater() {
+        if (!queued) {
+            queued = true;
+            loop.execute(() -> {
+                queued = false;
+                copyOn();
+            });
         }
     }
 
@@ -403,7 +414,7 @@ final class FragmentCopy {
         private void skip() {
             ended(entry);
             pace.left(1);
-            loop.execute(FragmentCopy.this::copyOn); // many in a row must not become one call inside the other
+            copyOnLater(); // many in a row must not become one call inside the other
         }
     }
 }
