@@ -75,6 +75,7 @@ final class BookieConnection {
     private long entryBytesMax; // that the current connection may carry
     private @Nullable String givenUp; // why we close the current connection
     private boolean opening;
+    private boolean insideOpen; // and so inside the call of whoever needs the connection
     private boolean answering; // the current connection brought an answer
     private int attempt; // counts openings: tells a late one from the current one
     private int failures; // attempts to connect since one was answered
@@ -242,7 +243,9 @@ final class BookieConnection {
         Loop.Timer patience = loop.schedule(
                 config.connectTimeout().toNanos(),
                 () -> openingFailed(mine, "no connection within " + Durations.format(config.connectTimeout())));
-        Futures.whenDone(resolver.resolve(bookie, loop), loop, (address, unknown) -> {
+        var resolved = resolver.resolve(bookie, loop);
+        insideOpen = true;
+        Futures.whenDone(resolved, loop, (address, unknown) -> {
             if (mine != attempt || !opening) {
                 return;
             }
@@ -255,6 +258,7 @@ final class BookieConnection {
             var left = config.connectTimeout().minusNanos(spent);
             connect(mine, address, left.isNegative() ? Duration.ZERO : left, patience);
         });
+        insideOpen = false;
     }
 
     private void connect(int mine, HostPort address, Duration timeout, Loop.Timer patience) {
@@ -279,6 +283,10 @@ final class BookieConnection {
     }
 
     private void openingFailed(int mine, @Nullable String problem) {
+        if (insideOpen) {
+            loop.execute(() -> openingFailed(mine, problem));
+            return;
+        }
         if (mine != attempt || !opening) {
             return;
         }

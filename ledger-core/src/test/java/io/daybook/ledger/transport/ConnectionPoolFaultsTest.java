@@ -20,6 +20,33 @@ final class ConnectionPoolFaultsTest {
     private static final BookieId BOOKIE = new BookieId("b1");
 
     @Test
+    void aConnectionThatFailsAtOnceEndsNoAddInsideItsCall() {
+        SimWorld world = new SimWorld(1);
+        SimNode client = world.node("client");
+        SimLoop loop = client.loop("loop-0");
+        var pool = new ConnectionPool(
+                client.transport(),
+                loop,
+                (id, asked) -> {
+                    Promise<HostPort> unknown = asked.promise();
+                    unknown.completeExceptionally(new IllegalStateException("it has no address"));
+                    return unknown;
+                },
+                PoolConfig.of(WireChoice.V3));
+        var ends = new AddEnds();
+
+        loop.enter(() -> {
+            pool.add(BOOKIE, AddEnds.group(1, 0, 16), Duration.ofSeconds(1), ends.of(0));
+            assertThat(ends.ends).isEmpty();
+        });
+        world.runUntilIdle();
+
+        assertThat(ends.ends)
+                .singleElement()
+                .satisfies(end -> assertThat(end.failure()).hasMessageContaining("it has no address"));
+    }
+
+    @Test
     void everyAddEndsExactlyOnceHoweverTheWorldBehaves() {
         for (long seed = 0; seed < 12; seed++) {
             SimWorld rough = SimWorld.exploring(seed, false);
