@@ -215,6 +215,41 @@ class FailuresTest {
     }
 
     @Test
+    void aBatchThatCannotBeDecodedIsLeftOutThoughNothingMoreArrives() {
+        append(3);
+        world.ledgers.garble(world.ledgers.ids().get(0), 1);
+        StreamReader reader = world.await(
+                namespace.openReader("s", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.CORRUPT)));
+        world.world.runFor(Duration.ofSeconds(1));
+
+        CompletableFuture<Records> first = reader.next();
+        world.world.runFor(Duration.ofMillis(100));
+
+        assertThat(first).isDone();
+        assertThat(world.await(first).gaps()).containsExactly(new Gap(0, 1, Gap.Reason.CORRUPT));
+        assertThat(world.await(reader.next())).extracting(ReadRecord::offset).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void aWriterWhoseLedgerIsDeletedBeforeItCanBeClosedEnds() {
+        append(1);
+        world.ledgers.failCloses();
+        world.ledgers.recoveriesFail(true);
+        CompletableFuture<?> closed = writer.close();
+        world.world.runFor(Duration.ofSeconds(1));
+        assertThat(closed).isNotDone();
+        world.world.node("a").pause(Duration.ofHours(3));
+        world.ledgers.recoveriesFail(false);
+
+        world.janitor();
+        world.await(world.process("b").delete("s"));
+        world.world.runFor(Duration.ofMinutes(181));
+
+        assertThat(world.ledgers.ids()).isEmpty();
+        assertThat(closed).isDone();
+    }
+
+    @Test
     void damageStopsAReaderOrIsLeftOut() {
         append(40);
         StreamInfo.Segment damaged =

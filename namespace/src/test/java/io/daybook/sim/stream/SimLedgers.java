@@ -17,13 +17,16 @@ import io.daybook.ledger.Password;
 import io.daybook.ledger.RepairHint;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,7 @@ final class SimLedgers {
     private boolean acksHeld;
     private boolean fencesForgotten;
     private boolean recoveriesFail;
+    private boolean closesFail;
     private int payloadBytesMax = PAYLOAD_BYTES_MAX;
     private long windowBytes = Long.MAX_VALUE;
 
@@ -106,6 +110,27 @@ final class SimLedgers {
     /** Whether too few bookies answer for a recovery. */
     void recoveriesFail(boolean on) {
         recoveriesFail = on;
+    }
+
+    /** From now on a handle breaks when it is closed. */
+    void failCloses() {
+        closesFail = true;
+    }
+
+    /** The batch at {@code index} of a ledger gets a body of zeros and checksums that fit it, as from a faulty encoder. */
+    void garble(long ledger, int index) {
+        byte[] bytes = ledgers.get(ledger).entries.get(index);
+        ByteBuffer batch = ByteBuffer.wrap(bytes);
+        int header = batch.getShort(6);
+        Arrays.fill(bytes, header, batch.limit(), (byte) 0);
+        batch.putInt(12, crc(batch.slice(header, batch.limit() - header))).putInt(8, 0);
+        batch.putInt(8, crc(batch.slice(0, header)));
+    }
+
+    private static int crc(ByteBuffer bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes);
+        return (int) crc.getValue();
     }
 
     /** The entry at {@code index} of a ledger becomes nonsense, on all bookies. */
@@ -455,6 +480,8 @@ final class SimLedgers {
             loop.run(() -> {
                 if (failure != null) {
                     done.completeExceptionally(failure);
+                } else if (closesFail) {
+                    breakIt(true);
                 } else {
                     finishClose();
                 }

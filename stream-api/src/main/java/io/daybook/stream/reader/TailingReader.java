@@ -198,6 +198,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         List<Gap> gaps = readAhead.takeGaps();
         List<ReadRecord> out = options.stored() ? List.of() : readAhead.take(request.maxRecords, request.maxBytes);
         List<StoredBatch> stored = options.stored() ? readAhead.takeStored(request.maxBytes) : List.of();
+        if (gaps.isEmpty() && out.isEmpty() && stored.isEmpty()) {
+            gaps = readAhead.takeGaps(); // a batch that could not be decoded has just become one
+        }
         StreamException refused = readAhead.refusal();
         if (refused != null && !closed) {
             leave();

@@ -372,7 +372,7 @@ final class SegmentChain {
         Futures.whenDone(ledgers.close(ended), loop, (closed, failure) -> {
             if (failure == null) {
                 record(() -> change.apply(ended.ending()), then);
-            } else if (SegmentLedgers.takenByOther(failure)) {
+            } else if (SegmentLedgers.takenByOther(failure) || failure instanceof LedgerException.NoSuchLedger) {
                 lookUpOwner();
             } else {
                 giveUp("a segment could not be closed", failure);

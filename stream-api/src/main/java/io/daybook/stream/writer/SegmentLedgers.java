@@ -163,7 +163,7 @@ public final class SegmentLedgers {
 
     /**
      * Closes the ledger of a segment whose last entry was acknowledged. Where the writer's own close fails, recovery of the ledger gives the same end. Fails with
-     * Fenced or SealedByOther when another owner closed it, HandleClosed after {@link #stop}.
+     * Fenced or SealedByOther when another owner closed it, NoSuchLedger when it was deleted, HandleClosed after {@link #stop}.
      */
     Promise<Void> close(SegmentWriter segment) {
         Promise<Void> closed = loop.promise();
@@ -190,6 +190,10 @@ public final class SegmentLedgers {
             return;
         }
         Futures.whenDone(recover(segment), loop, (last, failure) -> {
+            if (failure instanceof LedgerException.NoSuchLedger) {
+                closed.completeExceptionally(failure);
+                return;
+            }
             if (last == null) {
                 loop.schedule(CLOSE_PAUSE_NANOS, () -> closeByRecovery(segment, closed));
                 return;
