@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * <p>On a full disk none of this can be written. Then files that hold nothing but deleted ledgers are deleted first, and the rest is done once there is room; a crash
  * in between leaves a listed file missing that nobody needs.
  *
- * <p>Which files: those without any live entry, those that are mostly dead, and, so that they do not become too many, small ones once there is a number of them.
+ * <p>Which files: those without any live entry, those that are mostly dead, and, so that they do not become too many, {@link SmallFiles}.
  *
  * <p><b>Threads.</b> Belongs to the flush loop.
  */
@@ -51,8 +51,6 @@ final class Compaction {
     private static final int LIVE_MAX = 20;
 
     private static final int LIVE_MAX_HURRIED = 80; // when room is short
-    private static final long SMALL_FILE = 16 << 20;
-    private static final int SMALL_FILES_MAX = 16;
     private static final int LEDGERS_AT_ONCE = 1000; // then others may have the loop
     private static final int EMPTIED_MAX = 16; // files whose contents are in memory
 
@@ -64,6 +62,7 @@ final class Compaction {
     private final LongFunction<CacheShard> shardOf; // by ledger
     private final List<EntryReader> readers;
     private final StorageMetrics metrics;
+    private final SmallFiles smallFiles = new SmallFiles();
     private final TreeSet<Long> unreadable = new TreeSet<>(); // files already complained about
 
     private final Map<Long, FileContents> deleted = new TreeMap<>(); // files that are listed still, without their runs
@@ -122,6 +121,7 @@ final class Compaction {
     void suspend() {
         if (running != null) {
             running.files.clear();
+            smallFiles.stop();
         }
     }
 
@@ -274,12 +274,12 @@ final class Compaction {
                     && !(note.forgotten() && isListed(index.filesOf(ledgerId), file.number() - 1));
         }
 
-        /** First those that cost nothing. */
+        /** First those that cost nothing. Of the others, small ones may follow. */
         private List<ListedFile> worthIt() {
             Map<Long, ListedFile> listed = new TreeMap<>();
             entryLog.files().forEach(file -> listed.put(file.number(), file));
             List<FileUse> worthIt = new ArrayList<>();
-            List<FileUse> small = new ArrayList<>();
+            List<ListedFile> alive = new ArrayList<>();
             boolean copies = !flusher.waitsForRoom();
             for (FileUse use : index.uses()) {
                 ListedFile file = listed.get(use.file());
@@ -292,21 +292,19 @@ final class Compaction {
                 long liveMax = copies ? file.size() / 100 * (hurried ? LIVE_MAX_HURRIED : LIVE_MAX) : 0;
                 if (use.live() < use.bytes() && use.live() <= liveMax) {
                     worthIt.add(use);
-                } else if (copies && file.size() < SMALL_FILE) {
-                    small.add(use);
+                } else if (copies) {
+                    alive.add(file);
                 }
             }
             worthIt.sort(Comparator.comparingLong(FileUse::live));
-            if (small.size() >= SMALL_FILES_MAX) {
-                worthIt.addAll(small);
-            }
+            smallFiles.begin(alive);
             return worthIt.stream()
                     .map(use -> Objects.requireNonNull(listed.get(use.file())))
                     .toList();
         }
 
         private void next() {
-            ListedFile file = files.poll();
+            ListedFile file = files.isEmpty() ? smallFiles.next(entryLog.files()) : files.poll();
             if (file == null || emptied.size() >= EMPTIED_MAX) {
                 if (file != null) {
                     files.push(file);

@@ -8,6 +8,7 @@ import io.daybook.bookie.ReadOutcome;
 import io.daybook.sim.SimDisk.CrashOutcome;
 import io.daybook.sim.SimWorld;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -104,6 +105,39 @@ final class CompactionTest {
         for (long entry = 0; entry < 20; entry++) {
             assertThat(fixture.bytes(1, entry)).isEqualTo(body(1, entry, 1, 100));
         }
+    }
+
+    @Test
+    void smallFilesThatWouldBeSmallAgainAreLeftInPeace() {
+        StoreFixture fixture = fixture(3);
+        for (long entry = 0; entry < 1500; entry++) {
+            fixture.mustPut(1, entry, body(1, entry, 1, 3000));
+        }
+        fixture.flush();
+        List<Path> written = files(fixture);
+        assertThat(written).hasSizeGreaterThan(16);
+
+        compactAtLeisure(fixture);
+        List<Path> tried = files(fixture);
+        compactAtLeisure(fixture);
+
+        assertThat(files(fixture)).isEqualTo(tried);
+        assertThat(written).filteredOn(file -> !tried.contains(file)).hasSizeLessThan(written.size() / 4);
+
+        for (long entry = 0; entry < 20; entry++) { // tiny ones are still merged
+            fixture.mustPut(2, entry, body(2, entry, 1, 100));
+            fixture.flush();
+        }
+        List<Path> tiny =
+                files(fixture).stream().filter(file -> !tried.contains(file)).toList();
+        compactAtLeisure(fixture);
+        assertThat(files(fixture)).doesNotContainAnyElementsOf(tiny);
+    }
+
+    private static void compactAtLeisure(StoreFixture fixture) {
+        var freed = fixture.store.compact(false, fixture.node.loop("main"));
+        fixture.world.runFor(Duration.ofHours(3));
+        fixture.world.await(freed);
     }
 
     @Test
