@@ -15,9 +15,9 @@ final class SmallFiles {
     private static final int WORTH_MERGING = 16;
 
     private final ArrayDeque<ListedFile> waiting = new ArrayDeque<>();
-    private long unmergeable; // so many were left when merging did not pay
-    private int taken; // in this round
-    private long newest; // file when the first was taken
+    private int unmergeable; // so many were left when merging did not pay
+    private long newest; // file at the last look; −1 before the first of a round
+    private int taken; // since a small file was made
 
     /** Begins a round, in which nothing else is to be done about the files {@code alive}. */
     void begin(List<ListedFile> alive) {
@@ -26,6 +26,8 @@ final class SmallFiles {
                 .sorted(Comparator.comparingLong(ListedFile::size))
                 .toList();
         stop();
+        newest = -1;
+        taken = 2; // the first flush may be due anyway
         unmergeable = Math.min(unmergeable, small.size());
         if (small.size() >= unmergeable + WORTH_MERGING) {
             waiting.addAll(small);
@@ -38,26 +40,24 @@ final class SmallFiles {
         if (waiting.isEmpty()) {
             return null;
         }
-        if (taken == 0) {
-            newest = listed.get(listed.size() - 1).number();
-        }
-        long made = listed.stream()
-                .filter(file -> file.number() > newest && isSmall(file))
-                .count();
-        // the first flush may have been due anyway
-        if (2 * (made - 1) > taken) {
-            unmergeable = waiting.size() + made;
+        long made = newest < 0
+                ? 0
+                : listed.stream()
+                        .filter(file -> file.number() > newest && isSmall(file))
+                        .count();
+        if (2 * made > taken) {
+            unmergeable = Integer.MAX_VALUE; // the next round counts them
             stop();
             return null;
         }
-        taken++;
+        newest = listed.get(listed.size() - 1).number();
+        taken = made > 0 ? 1 : taken + 1;
         return waiting.remove();
     }
 
     /** Offers no further file in this round. */
     void stop() {
         waiting.clear();
-        taken = 0;
     }
 
     private static boolean isSmall(ListedFile file) {

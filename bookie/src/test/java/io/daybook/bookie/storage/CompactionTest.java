@@ -132,6 +132,7 @@ final class CompactionTest {
                 files(fixture).stream().filter(file -> !tried.contains(file)).toList();
         compactAtLeisure(fixture);
         assertThat(files(fixture)).doesNotContainAnyElementsOf(tiny);
+        assertThat(tried).filteredOn(file -> !files(fixture).contains(file)).hasSizeLessThan(tried.size() / 4);
     }
 
     private static void compactAtLeisure(StoreFixture fixture) {
