@@ -110,7 +110,8 @@ class OverloadTest {
         }
         long stored = rate(acknowledged.get() - before, began);
         for (int i = 0; i < CLIENTS; i++) {
-            discard(clients.get(i), writers.set(i, create(clients.get(i))));
+            discard(clients.get(i), writers.get(i));
+            writers.set(i, create(clients.get(i)));
         }
         return stored;
     }
@@ -119,12 +120,10 @@ class OverloadTest {
         return Math.round(count * 1e9 / (System.nanoTime() - sinceNanos));
     }
 
-    /** Deletes its ledger, also if the writer has failed. */
+    /** Deletes its ledger, also if the writer has failed. Waits for its window to empty: this process has no memory for those of several rounds. */
     private void discard(LedgerClient client, LedgerWriter writer) {
-        writer.close().whenComplete((closed, unclosed) -> {
-            count(unclosed);
-            client.delete(writer.ledger(), OpenOptions.DEFAULT).whenComplete((deleted, failure) -> count(failure));
-        });
+        count(writer.close().handle((closed, failure) -> failure).join());
+        client.delete(writer.ledger(), OpenOptions.DEFAULT).whenComplete((deleted, failure) -> count(failure));
     }
 
     /** Whether the client took it. */
