@@ -103,7 +103,7 @@ public final class EntryIndex implements AutoCloseable {
      * up to {@code lastWanted}; null if no file has the entry.
      */
     public @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax) {
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = runsOf(ledgerId)) {
             Winner start = newest(cursor, ledgerId, entryId);
             if (start == null) {
                 return null;
@@ -150,7 +150,7 @@ public final class EntryIndex implements AutoCloseable {
         long[] ids = new long[64];
         int count = 0;
         boolean ascending = true;
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = runsOf(ledgerId)) {
             cursor.seekBack(runKey(ledgerId, first, Long.MAX_VALUE));
             long floor = isRunOf(cursor, ledgerId) ? row(cursor).floor() : first;
             for (cursor.seek(runKey(ledgerId, floor, 0)); isRunOf(cursor, ledgerId); cursor.next()) {
@@ -203,7 +203,7 @@ public final class EntryIndex implements AutoCloseable {
      * @return where to go on; −1 if there are no more
      */
     public long view(long after, int rowsMax, Predicate<LedgerNote> more) {
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = rowsOf(LEDGER)) {
             long last = -1;
             int left = rowsMax;
             for (cursor.seek(ledgerKey(after + 1));
@@ -262,7 +262,7 @@ public final class EntryIndex implements AutoCloseable {
 
     private List<FileUse> allUses() {
         List<FileUse> uses = new ArrayList<>();
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = rowsOf(FILE)) {
             for (cursor.seek(new byte[] {FILE}); cursor.valid() && cursor.key()[0] == FILE; cursor.next()) {
                 uses.add(FileUse.decode(ByteBuffer.wrap(cursor.key()).getLong(1), cursor.value()));
             }
@@ -272,7 +272,7 @@ public final class EntryIndex implements AutoCloseable {
 
     /** Adds what a ledger has in each file to {@code bytes}: so much less of the file is live once the ledger is deleted. */
     public void addUses(long ledgerId, Map<Long, Long> bytes) {
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = runsOf(ledgerId)) {
             for (cursor.seek(runKey(ledgerId, 0, 0)); isRunOf(cursor, ledgerId); cursor.next()) {
                 EntryRun run = row(cursor).run();
                 bytes.merge(run.file(), (long) run.bytes(), Long::sum);
@@ -282,7 +282,7 @@ public final class EntryIndex implements AutoCloseable {
 
     /** Whether the rows are of an earlier version of Daybook, which knew less: they have to be made again. */
     public boolean outdated() {
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = rowsOf(FILE)) {
             cursor.seek(new byte[] {FILE});
             return cursor.valid() && cursor.key()[0] == FILE && cursor.value().length == 1;
         }
@@ -295,7 +295,7 @@ public final class EntryIndex implements AutoCloseable {
             return new long[0]; // as after a deletion
         }
         int[] count = {0};
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = runsOf(run.ledgerId())) {
             @Nullable Winner[] last = {null};
             run.ids().forEach(id -> {
                 Winner winner = last[0];
@@ -318,7 +318,7 @@ public final class EntryIndex implements AutoCloseable {
                 || files.stream().noneMatch(file -> file >= ledger.firstFile() && file <= ledger.lastFile())) {
             return false;
         }
-        try (Rows.Cursor cursor = rows.cursor()) {
+        try (Rows.Cursor cursor = runsOf(ledgerId)) {
             for (cursor.seek(runKey(ledgerId, 0, 0)); isRunOf(cursor, ledgerId); cursor.next()) {
                 EntryRun run = row(cursor).run();
                 if (files.contains(run.file()) && current(run).length > 0) {
@@ -384,14 +384,16 @@ public final class EntryIndex implements AutoCloseable {
             changes.add(new Rows.Change(ledgerKey(note.ledgerId()), after == null ? null : after.encode()));
         }
         removals.write();
-        try (Rows.Cursor cursor = rows.cursor()) {
-            for (EntryRun run : contents.runs()) {
-                Long before = lastBefore.get(run.ledgerId());
-                boolean alone = before != null && run.ids().first() > before;
-                long floor = alone ? run.ids().first() : makeRoom(cursor, run, changes);
-                changes.add(new Rows.Change(
-                        runKey(run.ledgerId(), run.ids().first(), run.file()), value(new Row(run, floor))));
+        for (EntryRun run : contents.runs()) {
+            Long before = lastBefore.get(run.ledgerId());
+            long floor = run.ids().first();
+            if (before == null || floor <= before) {
+                try (Rows.Cursor cursor = runsOf(run.ledgerId())) {
+                    floor = makeRoom(cursor, run, changes);
+                }
             }
+            changes.add(
+                    new Rows.Change(runKey(run.ledgerId(), run.ids().first(), run.file()), value(new Row(run, floor))));
         }
         changes.add(new Rows.Change(
                 fileKey(contents.file()), FileUse.published(contents).encode()));
@@ -440,7 +442,7 @@ public final class EntryIndex implements AutoCloseable {
         }
 
         void removeRuns(long ledgerId) {
-            try (Rows.Cursor cursor = rows.cursor()) {
+            try (Rows.Cursor cursor = runsOf(ledgerId)) {
                 for (cursor.seek(runKey(ledgerId, 0, 0)); isRunOf(cursor, ledgerId); cursor.next()) {
                     EntryRun run = row(cursor).run();
                     freed.merge(run.file(), (long) run.bytes(), Long::sum);
@@ -482,6 +484,14 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     // ---- rows as bytes
+
+    private Rows.Cursor rowsOf(byte kind) {
+        return rows.cursor(new byte[] {kind}, new byte[] {(byte) (kind + 1)});
+    }
+
+    private Rows.Cursor runsOf(long ledgerId) {
+        return rows.cursor(runKey(ledgerId, 0, 0), runKey(ledgerId, -1, -1)); // bytes are unsigned
+    }
 
     private static byte[] fileKey(long number) {
         return ByteBuffer.allocate(9).put(FILE).putLong(number).array();

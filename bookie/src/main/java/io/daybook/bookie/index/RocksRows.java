@@ -15,6 +15,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
@@ -25,6 +26,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -153,7 +155,16 @@ final class RocksRows implements Rows {
     @Override
     public Cursor cursor() {
         checkOpen();
-        return new RocksCursor(db.newIterator(reads));
+        return new RocksCursor(db.newIterator(reads), List.of());
+    }
+
+    @Override
+    public Cursor cursor(byte[] from, byte[] to) {
+        checkOpen();
+        Slice lower = new Slice(from);
+        Slice upper = new Slice(to);
+        ReadOptions bounded = new ReadOptions(reads).setIterateLowerBound(lower).setIterateUpperBound(upper);
+        return new RocksCursor(db.newIterator(bounded), List.of(bounded, lower, upper));
     }
 
     @Override
@@ -272,9 +283,11 @@ final class RocksRows implements Rows {
 
     private final class RocksCursor implements Cursor {
         private final RocksIterator iterator;
+        private final List<AbstractNativeReference> borrowed; // by the iterator, so closed after it
 
-        RocksCursor(RocksIterator iterator) {
+        RocksCursor(RocksIterator iterator, List<AbstractNativeReference> borrowed) {
             this.iterator = iterator;
+            this.borrowed = borrowed;
         }
 
         @Override
@@ -324,6 +337,7 @@ final class RocksRows implements Rows {
         @Override
         public void close() {
             iterator.close();
+            borrowed.forEach(AbstractNativeReference::close);
         }
     }
 }

@@ -11,6 +11,14 @@ interface Rows extends AutoCloseable {
     /** A walk over the rows; to be closed by the same loop. */
     Cursor cursor();
 
+    /**
+     * As {@link #cursor()}, for a walk that needs only the rows from {@code from} to before {@code to}; it may not see others. RocksDB would otherwise pass over
+     * all removed rows beyond them, in search of the next one.
+     */
+    default Cursor cursor(byte[] from, byte[] to) {
+        return cursor();
+    }
+
     /** Makes all changes in one step; a change may name a key twice, then the later counts. */
     void write(List<Change> changes);
 

@@ -5,14 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.bookie.BookieException;
+import io.daybook.bookie.entrylog.EntryRun;
+import io.daybook.bookie.entrylog.FileContents;
+import io.daybook.bookie.entrylog.LedgerNote;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class RocksIndexTest extends EntryIndexContract {
@@ -35,6 +40,30 @@ final class RocksIndexTest extends EntryIndexContract {
         try (EntryIndex index = EntryIndex.rocks(own, MEMORY, 256)) {
             assertThat(index.files()).containsExactly(1);
             assertThat(index.entries(7)).containsExactly(0, 1);
+        }
+    }
+
+    /** Takes seconds; many minutes if each look-up passes over the removed rows of the other ledgers. */
+    @Test
+    @Timeout(60)
+    void deletedLedgersSlowNoLookUpDown() {
+        int deleted = 100_000;
+        try (EntryIndex index = EntryIndex.rocks(folder.resolve("own"), DataSize.mebibytes(256), 256)) {
+            index.publish(contents(
+                    1,
+                    LongStream.rangeClosed(0, deleted)
+                            .mapToObj(id -> run(id, 1, 0, 0))
+                            .toArray(EntryRun[]::new)));
+            index.publish(new FileContents(
+                    2,
+                    true,
+                    LongStream.range(0, deleted).mapToObj(LedgerNote::forget).toList(),
+                    List.of()));
+
+            for (long id = 0; id < deleted && !Thread.currentThread().isInterrupted(); id++) {
+                assertThat(index.entries(id)).isEmpty();
+                assertThat(index.find(deleted, 0, 0, 1000)).isNotNull();
+            }
         }
     }
 
