@@ -230,6 +230,8 @@ final class LedgerWitness implements SimWorld.Observer {
         record = next;
         data = bytes;
         String by = proposer(bytes);
+        // Somebody else may come back to the same bytes later
+        proposals.values().removeIf(proposal -> Arrays.equals(proposal, bytes));
         world.note("record", next.state().name(), next.lastFragment().firstEntry(), next.lastEntry());
         if (before != null && !Arrays.equals(old, bytes) && !onlyHarm) {
             if (repaired && before.state() == next.state() && !by.equals(WRITER)) {

@@ -43,6 +43,11 @@ final class RepairSimulationTest {
         holds(FIRST_SEED + RUNS, LONG_RUNS);
     }
 
+    @Test
+    void aWriterThatComesBackToTheRecordOfARepairIsNotTakenForThatRepair() {
+        holds(922, 1);
+    }
+
     private static void holds(long firstSeed, int runs) {
         Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, THREADS)
                 .run(new RepairScenario(), firstSeed, runs, QUICK);
