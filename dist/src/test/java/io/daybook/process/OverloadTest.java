@@ -64,8 +64,11 @@ class OverloadTest {
             for (int i = 0; i < CLIENTS; i++) {
                 clients.add(LedgerClients.connect(zooKeeper.uri().toString()).join());
                 writers.add(create(clients.get(i)));
+                // connects while its loop has time for that
+                writers.get(i).append(Unpooled.wrappedBuffer(new byte[ENTRY])).join();
             }
             long sustained = load(clients, writers, UNLIMITED, bookie);
+            assertThat(sustained).as("entries/s; refused: %s", refusals).isPositive();
             acknowledged.set(0);
             refusals.clear();
 
@@ -73,6 +76,7 @@ class OverloadTest {
             long began = System.nanoTime();
             while (System.nanoTime() - began < RUN.toNanos()) {
                 sustained = Math.max(sustained, load(clients, writers, 2 * sustained, bookie));
+                System.out.printf("%,d entries/s at best, %d MiB at most%n", sustained, residentMax >> 20);
             }
 
             System.out.printf(
