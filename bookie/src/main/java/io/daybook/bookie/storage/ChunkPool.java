@@ -4,11 +4,12 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of one loop's write caches: large pieces of direct memory, used again and again, and a budget in bytes that also counts what the caches
- * keep on the heap. The collector frees the pieces once nobody has them any more. One loop only.
+ * The memory of one loop's write caches: chunks of direct memory, and a budget in bytes that also counts what the caches keep on the heap. One loop only.
+ *
+ * <p>All chunks have one size and are used again for as long as the pool lives. None is dropped: only the collector would free it, and that seldom runs in a
+ * bookie that takes large entries.
  */
 final class ChunkPool {
     private static final int CHUNK_BYTES_MAX = 1 << 20;
@@ -18,7 +19,6 @@ final class ChunkPool {
     private final int chunkBytes;
     private final ArrayDeque<ByteBuf> free = new ArrayDeque<>();
     private long taken; // chunks in use and heap, bytes
-    private long kept; // free chunks, bytes
 
     ChunkPool(long bytesMax) {
         this.bytesMax = bytesMax;
@@ -28,6 +28,10 @@ final class ChunkPool {
 
     long bytesMax() {
         return bytesMax;
+    }
+
+    int chunkBytes() {
+        return chunkBytes;
     }
 
     /** Bytes in use. */
@@ -40,23 +44,21 @@ final class ChunkPool {
         return taken >= bytesMax;
     }
 
-    /** A chunk of at least {@code bytesMin} bytes, or null if the budget does not allow it. Something always fits into an unused pool. */
-    @Nullable
-    ByteBuf take(int bytesMin) {
-        int bytes = Math.max(chunkBytes, bytesMin);
-        if (taken > 0 && taken + bytes > bytesMax) {
-            return null;
-        }
-        taken += bytes;
-        if (bytes == chunkBytes && !free.isEmpty()) {
-            kept -= bytes;
-            return free.pop();
-        }
-        while (taken + kept > bytesMax && !free.isEmpty()) { // an unusual size: make room among the usual ones
-            kept -= free.pop().capacity();
-        }
-        return Unpooled.wrappedBuffer(
-                ByteBuffer.allocateDirect(bytes)); // never tracked, never released: the collector does
+    /** Whether the budget allows chunks for so many more bytes. Anything fits into an unused pool. */
+    boolean hasRoom(int bytes) {
+        long chunks = (bytes + chunkBytes - 1L) / chunkBytes;
+        return taken == 0 || taken + chunks * chunkBytes <= bytesMax;
+    }
+
+    /** A chunk, for which there is {@link #hasRoom room}. It is never released, but given back. */
+    ByteBuf take() {
+        taken += chunkBytes;
+        return free.isEmpty() ? Unpooled.wrappedBuffer(ByteBuffer.allocateDirect(chunkBytes)) : free.pop();
+    }
+
+    void give(ByteBuf chunk) {
+        taken -= chunkBytes;
+        free.push(chunk);
     }
 
     /** Counts memory on the heap; never refuses. */
@@ -66,13 +68,5 @@ final class ChunkPool {
 
     void giveHeap(long bytes) {
         taken -= bytes;
-    }
-
-    void give(ByteBuf chunk) {
-        taken -= chunk.capacity();
-        if (chunk.capacity() == chunkBytes && kept + chunkBytes <= bytesMax) {
-            kept += chunkBytes;
-            free.push(chunk);
-        }
     }
 }

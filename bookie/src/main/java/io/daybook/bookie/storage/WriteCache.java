@@ -6,6 +6,7 @@ import io.daybook.bookie.entrylog.EntryLogFormat;
 import io.daybook.bookie.entrylog.LedgerNote;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What was put since the last rotation: records of entries in large chunks, per ledger a table of where they stand, and notes.
  *
- * <p>Records are those of the entry log, so that a flush copies many at once where they came in order.
+ * <p>Records are those of the entry log, so that a flush copies many at once where they came in order. One that is larger than a chunk lies across several.
  *
  * <p>Belongs to its owner loop until it is frozen. From then on nobody changes it, and the owner and the flush loop both read it, until the owner {@link
  * #recycle recycles} it. Memory comes from, and is counted by, the loop's {@link ChunkPool}.
@@ -27,10 +28,11 @@ final class WriteCache {
     private static final int LAC_OFFSET = 16;
 
     private final ChunkPool pool;
-    private final List<ByteBuf> chunks = new ArrayList<>();
+    private final List<ByteBuf> taken = new ArrayList<>(); // from the pool
+    private final List<ByteBuf> chunks = new ArrayList<>(); // what places name: those, and a view of each large record
     private final Map<Long, CachedLedger> ledgers = new LinkedHashMap<>();
 
-    private @Nullable ByteBuf chunk; // the last one
+    private ByteBuf chunk = Unpooled.EMPTY_BUFFER; // the last one
     private int chunkAt;
     private long bytes;
     private long heapBytes;
@@ -84,26 +86,63 @@ final class WriteCache {
         if (pool.full() && bytes() > 0) {
             return false;
         }
-        if (chunk == null || chunk.capacity() - chunkAt < length + RECORD_HEADER_BYTES) {
-            ByteBuf next = pool.take(length + RECORD_HEADER_BYTES);
-            if (next == null) {
-                return false;
-            }
-            chunk = next;
-            chunkAt = 0;
-            chunks.add(next);
-            bytes += next.capacity();
+        long place = place(RECORD_HEADER_BYTES + length);
+        if (place < 0) {
+            return false;
         }
         CachedLedger ledger = ledger(ledgerId);
-        EntryLogFormat.putEntryHeader(chunk, chunkAt, ledgerId, entryId, length);
-        chunk.setBytes(chunkAt + RECORD_HEADER_BYTES, body, body.readerIndex(), length);
-        ledger.put(entryId, (long) (chunks.size() - 1) << 32 | chunkAt);
-        chunkAt += length + RECORD_HEADER_BYTES;
+        ByteBuf records = chunk(place);
+        EntryLogFormat.putEntryHeader(records, index(place), ledgerId, entryId, length);
+        records.setBytes(index(place) + RECORD_HEADER_BYTES, body, body.readerIndex(), length);
+        ledger.put(entryId, place);
         if (length >= LAC_OFFSET + 8) {
             ledger.maxLac = Math.max(ledger.maxLac, body.getLong(body.readerIndex() + LAC_OFFSET));
         }
         takeHeap(EntryTable.BYTES_PER_ENTRY);
         return true;
+    }
+
+    /** The place for a record of {@code size} bytes; −1 if there is no room. */
+    private long place(int size) {
+        if (size > chunk.capacity() - chunkAt) {
+            if (size > pool.chunkBytes()) {
+                return placeAcross(size);
+            }
+            if (!pool.hasRoom(size)) {
+                return -1;
+            }
+            nextChunk();
+            chunks.add(chunk);
+        }
+        chunkAt += size;
+        return (long) (chunks.size() - 1) << 32 | (chunkAt - size);
+    }
+
+    /** The same in the rest of the last chunk and in further ones. */
+    private long placeAcross(int size) {
+        int rest = chunk.capacity() - chunkAt;
+        if (!pool.hasRoom(size - rest)) {
+            return -1;
+        }
+        List<ByteBuf> parts = new ArrayList<>();
+        if (rest > 0) {
+            parts.add(chunk.slice(chunkAt, rest));
+        }
+        for (int missing = size - rest; missing > 0; missing -= chunkAt) {
+            nextChunk();
+            chunkAt = Math.min(missing, chunk.capacity());
+            parts.add(chunk.slice(0, chunkAt));
+        }
+        chunks.add(Unpooled.wrappedBuffer(parts.size(), parts.toArray(ByteBuf[]::new)));
+        chunks.add(chunk);
+        return (long) (chunks.size() - 2) << 32;
+    }
+
+    private void nextChunk() {
+        chunk = pool.take();
+        chunkAt = 0;
+        taken.add(chunk);
+        bytes += chunk.capacity();
     }
 
     /** Adds news of a ledger. */
@@ -188,7 +227,8 @@ final class WriteCache {
     /** Gives the memory back; nothing of the cache may be used any more. Called on the owner loop. */
     void recycle() {
         pool.giveHeap(heapBytes);
-        chunks.forEach(pool::give);
+        taken.forEach(pool::give);
+        taken.clear();
         chunks.clear();
     }
 }

@@ -14,12 +14,11 @@ import io.daybook.base.seam.DiskFile;
 import io.daybook.base.seam.DiskFullException;
 import io.daybook.base.time.Clock;
 import io.daybook.base.time.SystemClock;
+import io.daybook.bookie.DirectMemory;
 import io.daybook.sim.SimLoop;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -215,22 +214,15 @@ class FileDiskTest {
         @Test
         void growsInManyStepsWithTheMemoryOfOne() {
             DiskFile file = ask(owner, () -> disk.create(folder.resolve("f"), Access.DIRECT, owner));
-            long before = directMemory();
+            long before = DirectMemory.used();
             for (int step = 1; step <= 32; step++) {
                 long size = (long) step << 20;
                 ask(owner, () -> file.preallocate(size));
             }
 
-            assertThat(directMemory() - before).isLessThan(4 << 20);
+            assertThat(DirectMemory.used() - before).isLessThan(4 << 20);
             assertThat(ask(owner, file::size)).isEqualTo(32L << 20);
             ask(owner, file::close);
-        }
-
-        private static long directMemory() {
-            return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                    .filter(pool -> pool.getName().equals("direct"))
-                    .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                    .sum();
         }
 
         @Test

@@ -3,14 +3,17 @@ package io.daybook.bookie.storage;
 import static io.daybook.bookie.storage.StoreFixture.body;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.bookie.DirectMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
@@ -59,7 +62,7 @@ final class CachesTest {
         ChunkPool pool = new ChunkPool(256 << 10);
         for (int round = 0; round < 20; round++) {
             WriteCache cache = new WriteCache(pool);
-            int size = round % 2 == 0 ? 0 : 40_000; // many small entries, few that need a chunk of their own
+            int size = round % 2 == 0 ? 0 : 40_000; // many small entries, few that lie across chunks
             int entry = 0;
             while (cache.put(7, entry, Unpooled.wrappedBuffer(body(7, entry, 1, size)))) {
                 entry++;
@@ -68,6 +71,43 @@ final class CachesTest {
             assertThat(pool.taken()).isBetween(128L << 10, 257L << 10);
             cache.recycle();
             assertThat(pool.taken()).isZero();
+        }
+    }
+
+    @Property(tries = 50)
+    void aWriteCacheKeepsEntriesOfAnySize(
+            @ForAll @Size(max = 60) List<@IntRange(max = 70_000) Integer> sizes) { // chunks have 16 KiB
+        WriteCache cache = new WriteCache(new ChunkPool(256 << 10));
+        List<byte[]> kept = new ArrayList<>();
+        for (int size : sizes) {
+            byte[] body = body(7, kept.size(), 1, size);
+            if (cache.put(7, kept.size(), Unpooled.wrappedBuffer(body))) {
+                kept.add(body);
+            }
+        }
+
+        for (int entry = 0; entry < kept.size(); entry++) {
+            ByteBuf copy = cache.copy(7, entry, BUFFERS);
+            assertThat(copy).isEqualTo(Unpooled.wrappedBuffer(kept.get(entry)));
+            ReferenceCountUtil.release(copy);
+        }
+    }
+
+    @Test
+    void largeEntriesFillAWriteCacheAndLeaveNothingToTheCollector() {
+        ChunkPool pool = new ChunkPool(16 << 20);
+        ByteBuf body = Unpooled.wrappedBuffer(body(7, 0, 1, 1 << 20)); // a little more than a chunk
+        long before = DirectMemory.used();
+        for (int round = 0; round < 5; round++) {
+            WriteCache cache = new WriteCache(pool);
+            int entries = 0;
+            while (cache.put(7, entries, body)) {
+                entries++;
+            }
+
+            assertThat(entries).isEqualTo(14);
+            assertThat(DirectMemory.used() - before).isLessThan(24 << 20);
+            cache.recycle();
         }
     }
 
