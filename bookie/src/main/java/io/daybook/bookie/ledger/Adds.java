@@ -113,8 +113,9 @@ final class Adds {
         int end = from;
         int done = 0;
         long lac = -1;
+        boolean itsTurn = withoutRoom.isEmpty() || group.lackedRoom();
         EntryGroup walk = group.walk();
-        while (walk.next()) {
+        while (itsTurn && walk.next()) {
             long entry = EntryHeader.entryId(entries);
             if (!store.put(ledger.id(), entry, entries, loop)) {
                 break;
@@ -216,7 +217,8 @@ final class Adds {
 
     /*
      * Better late than refused, since a stock writer replaces a bookie that refuses. How many entries can wait is bounded by the byte budgets of the
-     * connections they came over; how long they do is bounded here.
+     * connections they came over; how long they do is bounded here. Nobody overtakes them: each would then fill a gap, which takes a look at the disk, and
+     * leave its ledger's entries mixed over two files.
      */
 
     private void waitForRoom(HostedLedger ledger, AddGroup group) {

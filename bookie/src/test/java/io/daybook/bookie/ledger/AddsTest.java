@@ -211,6 +211,24 @@ final class AddsTest {
     }
 
     @Test
+    void noAddOvertakesThoseThatWaitForRoom() {
+        bench.open(60);
+        bench.add(7, 0, "012345678901234");
+        LedgerBench.Call waiting = bench.add(7, 1, "012345678901234");
+        bench.settle();
+
+        bench.store.flushed(); // room for one
+        LedgerBench.Call later = bench.add(7, 2, "012345678901234");
+        bench.settle();
+
+        assertThat(waiting.status).isEqualTo(Status.OK);
+        assertThat(later.status).isNull();
+        bench.store.flushed();
+        bench.settle();
+        assertThat(later.status).isEqualTo(Status.OK);
+    }
+
+    @Test
     void anAddThatWaitsForRoomMeetsTheFenceThatCameMeanwhile() {
         bench.open(100);
         bench.add(7, 0, "0123456789012345678901234567890123456789");
