@@ -52,18 +52,20 @@ public final class EntryIds {
     }
 
     public boolean contains(long entryId) {
-        if (entryId < first || entryId > last) {
-            return false;
-        }
+        return entryId >= first && entryId <= last && from(entryId) == entryId;
+    }
+
+    /** The smallest id that is {@code entryId} or more; there must be one. */
+    public long from(long entryId) {
         if (gaps == null) {
-            return true;
+            return Math.max(first, entryId);
         }
         ByteBuf packed = Unpooled.wrappedBuffer(gaps);
         long id = first;
         while (id < entryId) {
             id += Varint.read(packed) + 1;
         }
-        return id == entryId;
+        return id;
     }
 
     /** Hands out each id, ascending. */

@@ -76,11 +76,11 @@ public final class EntryIndex implements AutoCloseable {
         }
         Row nearest = row(cursor);
         EntryRun best = null;
-        long newestReaching = -1;
+        List<EntryRun> reaching = new ArrayList<>(); // beyond the entry
         for (Row row = nearest; row.run().ids().first() >= nearest.floor(); row = row(cursor)) {
             EntryRun run = row.run();
             if (run.ids().last() > entryId) {
-                newestReaching = Math.max(newestReaching, run.file());
+                reaching.add(run);
             }
             if ((best == null || run.file() > best.file()) && run.ids().contains(entryId)) {
                 best = run;
@@ -94,8 +94,13 @@ public final class EntryIndex implements AutoCloseable {
             return null;
         }
         boolean alone = best == nearest.run() && nearest.floor() == best.ids().first();
-        return new Winner(
-                best, alone ? best.ids().first() : entryId, newestReaching > best.file() ? entryId : Long.MAX_VALUE);
+        long last = Long.MAX_VALUE;
+        for (EntryRun run : reaching) {
+            if (run.file() > best.file()) {
+                last = Math.min(last, run.ids().from(entryId) - 1);
+            }
+        }
+        return new Winner(best, alone ? best.ids().first() : entryId, last);
     }
 
     /**
@@ -118,7 +123,8 @@ public final class EntryIndex implements AutoCloseable {
                     lastEntry > entryId && isRunOf(cursor, ledgerId);
                     cursor.next()) {
                 EntryRun next = row(cursor).run();
-                if (next.ids().first() > Math.max(lastWanted, last.ids().last())) {
+                if (next.ids().first()
+                        > Math.min(lastEntry, Math.max(lastWanted, last.ids().last()))) {
                     break; // nor can a later one overlap what is taken
                 }
                 if (next.file() > file) {

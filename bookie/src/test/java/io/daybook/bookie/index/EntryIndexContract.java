@@ -117,6 +117,20 @@ abstract class EntryIndexContract {
     }
 
     @Test
+    void stretchesUpToTheNextEntryOfANewerRunWithHoles() {
+        index.publish(
+                contents(1, run(7, 1, 0, 1, 2), run(7, 1, 1000, 3, 4), run(7, 1, 2000, 5, 6), run(7, 1, 3000, 7, 8)));
+        index.publish(contents(2, run(7, 2, 0, 0, 6, 20)));
+
+        ReadRange range = index.find(7, 1, Long.MAX_VALUE, 100_000);
+
+        assertThat(range.lastEntry()).isEqualTo(5);
+        assertThat(range.runs()).hasSize(3);
+        assertThat(index.find(7, 5, Long.MAX_VALUE, 100_000).lastEntry()).isEqualTo(5);
+        assertThat(index.find(7, 7, Long.MAX_VALUE, 100_000).lastEntry()).isEqualTo(8);
+    }
+
+    @Test
     void joinsNotesAndKeepsFences() {
         index.publish(new FileContents(1, true, List.of(LedgerNote.fence(7)), List.of()));
         index.publish(new FileContents(2, true, List.of(LedgerNote.key(7, new byte[] {1})), List.of()));
