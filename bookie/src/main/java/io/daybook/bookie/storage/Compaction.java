@@ -53,6 +53,7 @@ final class Compaction {
     private static final int LIVE_MAX_HURRIED = 80; // when room is short
     private static final int LEDGERS_AT_ONCE = 1000; // then others may have the loop
     private static final int EMPTIED_MAX = 16; // files whose contents are in memory
+    private static final long REST_MAX_NANOS = 250_000_000; // the work before may have been a wait for a flush
 
     private final Loop loop;
     private final EntryLog entryLog;
@@ -165,6 +166,7 @@ final class Compaction {
         private boolean hurried;
         private boolean copied; // since the last flush
         private long bytes;
+        private long restedNanos = loop.clock().nanos(); // when it last went on to a file
 
         Round(boolean hurried) {
             this.hurried = hurried;
@@ -303,7 +305,20 @@ final class Compaction {
                     .toList();
         }
 
+        /**
+         * Leaves a flush under way half of the loop's time. To take turns with it would not do: its turn is one write, ours a whole file, and adds wait for it.
+         */
         private void next() {
+            if (flusher.isRunning() && !hurried) {
+                long worked = loop.clock().nanos() - restedNanos;
+                loop.schedule(Math.min(worked, REST_MAX_NANOS), () -> guarded(this::nextFile));
+            } else {
+                nextFile();
+            }
+        }
+
+        private void nextFile() {
+            restedNanos = loop.clock().nanos();
             ListedFile file = files.isEmpty() ? smallFiles.next(entryLog.files()) : files.poll();
             if (file == null || emptied.size() >= EMPTIED_MAX) {
                 if (file != null) {

@@ -183,6 +183,11 @@ public final class Flusher {
         return done;
     }
 
+    /** Whether a flush is under way; called on the flush loop. */
+    boolean isRunning() {
+        return running;
+    }
+
     /** Whether the flush under way cannot go on because a disk is full; called on the flush loop. */
     boolean waitsForRoom() {
         return full != null;
