@@ -120,6 +120,13 @@ class LauncherTest {
         assertThat(ran.output()).contains("-Djdk.console=java.base ");
     }
 
+    @Test
+    void takesLessMemoryByDefaultWhereJavaAllowsLess() throws Exception {
+        Ran ran = run("DAYBOOK_JAVA_OPTS=-XX:MaxDirectMemorySize=100m exec checkout/daybook config show -o json");
+
+        assertThat(ran.output()).contains("\"key\":\"memory\",\"value\":\"100MiB\"");
+    }
+
     /** How a script ended, and what it printed. */
     record Ran(int code, String output, String errors) {}
 

@@ -12,6 +12,7 @@ import io.daybook.bookie.storage.StorageConfig;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.Labels;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.netty.util.internal.PlatformDependent;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,11 +66,11 @@ public record BookieConfig(
     private static final DataSize FRAME_SIZE_MAX = DataSize.mebibytes(5);
     private static final int LOOPS_MAX = 64;
 
-    // how the memory is divided, in percent; the rest is for the index
+    // how the memory is divided, in percent; the rest is what the buffers of requests take beyond their bytes
     private static final int WRITE_CACHES = 40;
     private static final int READ_CACHES = 15;
-    private static final int REQUESTS = 20;
-    private static final int JOURNAL_QUEUE = 10;
+    private static final int REQUESTS = 15;
+    private static final int INDEX = 15;
 
     public BookieConfig {
         Check.argument(loops > 0 && loops <= LOOPS_MAX, "loops is %s but must be between 1 and %s", loops, LOOPS_MAX);
@@ -250,7 +251,7 @@ public record BookieConfig(
                 percent(memory, WRITE_CACHES),
                 readCache,
                 readCache.compareTo(DataSize.mebibytes(1)) < 0 ? readCache : DataSize.mebibytes(1),
-                percent(memory, 100 - WRITE_CACHES - READ_CACHES - REQUESTS - JOURNAL_QUEUE),
+                percent(memory, INDEX),
                 DataSize.gibibytes(1),
                 Duration.ofSeconds(60));
     }
@@ -258,7 +259,7 @@ public record BookieConfig(
     /** Reads a whole configuration; problems are recorded in the sections. {@code root} is the top of the file. */
     public static BookieConfig from(ConfigSection root) {
         ConfigSection bookie = root.section("bookie");
-        DataSize memory = root.size("memory", MEMORY, MEMORY_MIN, DataSize.gibibytes(1024));
+        DataSize memory = root.size("memory", defaultMemory(), MEMORY_MIN, DataSize.gibibytes(1024));
         Path folder = bookie.path("folder", Path.of("daybook-data"));
         String bind = bookie.text("bind", "127.0.0.1");
         JournalConfig journal = JournalConfig.from(bookie.section("journal"), folder.resolve("journal"));
@@ -266,7 +267,8 @@ public record BookieConfig(
                 bookie.section("storage"),
                 folder.resolve("data"),
                 percent(memory, WRITE_CACHES),
-                percent(memory, READ_CACHES));
+                percent(memory, READ_CACHES),
+                percent(memory, INDEX));
         Labels labels = labels(bookie);
         ConfigSection metadata = root.section("metadata");
         return new BookieConfig(
@@ -332,6 +334,12 @@ public record BookieConfig(
     }
 
     /** One loop per two processors: the journal, the flusher and the kernel want some too. */
+    /** Less in a small container, where Java allows less outside its heap. */
+    private static DataSize defaultMemory() {
+        long allowed = PlatformDependent.maxDirectMemory() >> 20 << 20;
+        return DataSize.bytes(Math.max(MEMORY_MIN.bytes(), Math.min(MEMORY.bytes(), allowed)));
+    }
+
     private static int defaultLoops() {
         return Math.max(1, Math.min(16, Runtime.getRuntime().availableProcessors() / 2));
     }

@@ -31,6 +31,8 @@ public record StorageConfig(
         int openFiles) {
 
     private static final int OPEN_FILES = 128; // per read loop
+    private static final DataSize INDEX_CACHE_MIN = DataSize.mebibytes(8);
+    private static final DataSize INDEX_CACHE_MAX = DataSize.gibibytes(16);
 
     public StorageConfig {
         directories = List.copyOf(directories);
@@ -68,8 +70,14 @@ public record StorageConfig(
                 Math.min(max, openFiles));
     }
 
-    /** The settings of {@code section}; entries go to {@code directory} unless it says otherwise, caches get the given sizes unless it does. */
+    /** As {@link #from(ConfigSection, Path, DataSize, DataSize, DataSize)} with 64 MiB for the index. */
     public static StorageConfig from(ConfigSection section, Path directory, DataSize writeCache, DataSize readCache) {
+        return from(section, directory, writeCache, readCache, DataSize.mebibytes(64));
+    }
+
+    /** The settings of {@code section}; entries go to {@code directory} unless it says otherwise, caches get the given sizes unless it does. */
+    public static StorageConfig from(
+            ConfigSection section, Path directory, DataSize writeCache, DataSize readCache, DataSize indexCache) {
         List<Path> directories = section.paths("directories", List.of(directory));
         DataSize write = section.size("write-cache", writeCache, DataSize.mebibytes(1), DataSize.gibibytes(64));
         DataSize read = section.size("read-cache", readCache, DataSize.mebibytes(1), DataSize.gibibytes(64));
@@ -82,12 +90,13 @@ public record StorageConfig(
             section.problem("read-ahead", "is %s but must fit into read-cache, %s".formatted(ahead, read));
             ahead = read;
         }
+        long index = Math.max(INDEX_CACHE_MIN.bytes(), Math.min(indexCache.bytes(), INDEX_CACHE_MAX.bytes()));
         return new StorageConfig(
                 directories.isEmpty() ? List.of(directory) : directories,
                 write,
                 read,
                 ahead,
-                section.size("index-cache", DataSize.mebibytes(64), DataSize.mebibytes(8), DataSize.gibibytes(16)),
+                section.size("index-cache", DataSize.bytes(index), INDEX_CACHE_MIN, INDEX_CACHE_MAX),
                 section.size("file-size-max", DataSize.gibibytes(1), DataSize.mebibytes(1), DataSize.gibibytes(16)),
                 section.duration(
                         "flush-interval", Duration.ofSeconds(60), Duration.ofMillis(100), Duration.ofHours(1)));
