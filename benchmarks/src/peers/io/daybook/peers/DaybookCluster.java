@@ -22,6 +22,10 @@ public final class DaybookCluster implements Cluster {
     private static final List<String> BOOKIE_JVM =
             List.of("-XX:+UseSerialGC", "-Xms112m", "-Xmn48m", "-XX:MetaspaceSize=64m", "-XX:+ExitOnOutOfMemoryError");
 
+    /** As the launcher sets it for bookies. */
+    private static final String ALLOCATOR =
+            "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=4194304:glibc.malloc.arena_max=2";
+
     private final Map<String, Process> processes = new LinkedHashMap<>();
     private final Map<String, Long> readyLines = new LinkedHashMap<>(); // seen in each log, which restarts append to
 
@@ -90,7 +94,7 @@ public final class DaybookCluster implements Cluster {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(dir.resolve(name + ".log").toFile()));
         if (words[0].equals("bookie")) {
-            builder.environment().putIfAbsent("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1"); // as the launcher does
+            builder.environment().putIfAbsent("GLIBC_TUNABLES", ALLOCATOR);
         }
         Process child = builder.start();
         processes.put(name, child);

@@ -32,7 +32,8 @@ public final class LocalCluster implements Servers {
             List.of("-XX:+UseSerialGC", "-Xms112m", "-Xmn48m", "-XX:MetaspaceSize=64m");
 
     /** And with what in its environment. */
-    private static final Map<String, String> ENVIRONMENT = Map.of("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
+    private static final Map<String, String> ENVIRONMENT = Map.of(
+            "GLIBC_TUNABLES", "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=4194304:glibc.malloc.arena_max=2");
 
     /** Bounds of each bookie: several of them share this machine. */
     private static final List<String> LIMITS = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=512m");
