@@ -36,13 +36,39 @@ final class DaybookProcess implements AutoCloseable {
 
     /** Starts a bookie that keeps all it has in {@code home}; {@code settings} are of the form KEY=VALUE. */
     static DaybookProcess bookie(Path home, String metadata, String... settings) throws IOException {
+        return start(logOf(home), bookieWords(home, metadata, settings));
+    }
+
+    /** As {@link #bookie}, by the launcher: with its options for Java and {@code options}, as users have it. */
+    static DaybookProcess launchedBookie(String options, Path home, String metadata, String... settings)
+            throws IOException {
+        Path launcher = home.resolveSibling("installed/bin/daybook");
+        if (!Files.exists(launcher)) {
+            Files.createDirectories(launcher.getParent());
+            Files.copy(Path.of("../daybook"), launcher); // tests run in their module's folder
+            LauncherTest.program(
+                    Files.createDirectory(home.resolveSibling("installed/lib")).resolve("daybook-tests.jar"));
+        }
+        return start(
+                List.of(launcher.toString()),
+                logOf(home),
+                Map.of("JAVA_HOME", System.getProperty("java.home"), "DAYBOOK_JAVA_OPTS", options),
+                ProcessBuilder.Redirect.PIPE,
+                bookieWords(home, metadata, settings));
+    }
+
+    private static Path logOf(Path home) {
+        return home.resolveSibling(home.getFileName() + ".log");
+    }
+
+    private static List<String> bookieWords(Path home, String metadata, String... settings) {
         List<String> words = new ArrayList<>(List.of("bookie", "start", "--metadata", metadata, "--port", "0"));
         words.addAll(List.of("--journal", home.resolve("journal").toString()));
         words.addAll(List.of("--data", home.resolve("data").toString()));
         for (String setting : settings) {
             words.addAll(List.of("--set", setting));
         }
-        return start(home.resolveSibling(home.getFileName() + ".log"), words);
+        return words;
     }
 
     /** As {@link #start(Path, List)}, with {@code input} as its standard input. */
@@ -58,7 +84,7 @@ final class DaybookProcess implements AutoCloseable {
     private static DaybookProcess start(
             Path errors, Map<String, String> environment, ProcessBuilder.Redirect input, List<String> words)
             throws IOException {
-        List<String> command = new ArrayList<>(List.of(
+        List<String> java = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx" + environment.getOrDefault(HEAP, "256m"),
                 "-XX:MaxDirectMemorySize=256m",
@@ -69,7 +95,18 @@ final class DaybookProcess implements AutoCloseable {
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "-cp",
                 System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-                "io.daybook.cli.Main"));
+                "io.daybook.cli.Main");
+        return start(java, errors, environment, input, words);
+    }
+
+    private static DaybookProcess start(
+            List<String> program,
+            Path errors,
+            Map<String, String> environment,
+            ProcessBuilder.Redirect input,
+            List<String> words)
+            throws IOException {
+        List<String> command = new ArrayList<>(program);
         command.addAll(words);
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectInput(input)
