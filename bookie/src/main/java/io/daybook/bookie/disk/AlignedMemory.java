@@ -27,6 +27,11 @@ public final class AlignedMemory {
                 .slice();
     }
 
+    /** Memory in place of some of {@code capacity} bytes, for {@code size}: twice as much at least, so that few are left to the collector. */
+    public static ByteBuffer larger(int capacity, int size) {
+        return allocate(Math.max(size, 2 * capacity));
+    }
+
     private static int up(int size, int page) {
         return Math.toIntExact((size + page - 1L) / page * page);
     }

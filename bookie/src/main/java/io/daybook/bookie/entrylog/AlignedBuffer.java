@@ -12,7 +12,7 @@ public final class AlignedBuffer {
     private ByteBuf bytes;
 
     public AlignedBuffer(int capacity) {
-        bytes = allocate(capacity);
+        bytes = Unpooled.wrappedBuffer(AlignedMemory.allocate(capacity));
     }
 
     ByteBuf bytes() {
@@ -22,14 +22,10 @@ public final class AlignedBuffer {
     /** Makes room for {@code capacity} bytes, keeping the first {@code keep}. */
     ByteBuf ensure(int capacity, int keep) {
         if (bytes.capacity() < capacity) {
-            ByteBuf larger = allocate(capacity);
+            ByteBuf larger = Unpooled.wrappedBuffer(AlignedMemory.larger(bytes.capacity(), capacity));
             larger.setBytes(0, bytes, 0, keep);
             bytes = larger;
         }
         return bytes;
-    }
-
-    private static ByteBuf allocate(int capacity) {
-        return Unpooled.wrappedBuffer(AlignedMemory.allocate(capacity));
     }
 }

@@ -100,7 +100,7 @@ final class GroupBuffer {
                     "a group of %s records would grow beyond its buffer of %s bytes",
                     records,
                     bytes.capacity());
-            bytes = AlignedMemory.allocate(length);
+            bytes = AlignedMemory.larger(bytes.capacity(), length);
             view = Unpooled.wrappedBuffer(bytes);
         }
     }

@@ -25,4 +25,19 @@ class AlignedMemoryTest {
             assertThat(memory.alignmentOffset(0, HUGE_PAGE)).isZero();
         }
     }
+
+    @Test
+    void growsInFewSteps() {
+        int capacity = 512 << 10;
+        int steps = 0;
+        for (int size = 1 << 20; size <= 5 << 20; size += 40 << 10) {
+            if (size > capacity) {
+                capacity = AlignedMemory.larger(capacity, size).capacity();
+                steps++;
+            }
+            assertThat(capacity).isGreaterThanOrEqualTo(size);
+        }
+
+        assertThat(steps).isEqualTo(4);
+    }
 }
