@@ -206,20 +206,18 @@ final class CacheShard {
         }
     }
 
+    /** The last id up to which no write cache has an entry from {@code entryId} on: so far the files have the newest copies. */
+    long lastUnwritten(long ledgerId, long entryId) {
+        long last = gapEnd(active, ledgerId, entryId);
+        return flushing == null ? last : Math.min(last, gapEnd(flushing, ledgerId, entryId));
+    }
+
+    private static long gapEnd(WriteCache cache, long ledgerId, long entryId) {
+        WriteCache.CachedLedger ledger = cache.find(ledgerId);
+        return ledger == null ? Long.MAX_VALUE : ledger.gapEnd(entryId);
+    }
+
     /** True if an entry is in a write cache. */
-    boolean isWritten(long ledgerId, long entryId) {
-        return has(active, ledgerId, entryId, entryId)
-                || (flushing != null && has(flushing, ledgerId, entryId, entryId));
-    }
-
-    /** True if a write cache has an entry in the block's range, or forgets its ledger. */
-    boolean isWrittenAgain(FetchedBlock block) {
-        return forgotten(block.ledgerId())
-                || has(active, block.ledgerId(), block.first(), block.last())
-                || (flushing != null && has(flushing, block.ledgerId(), block.first(), block.last()));
-    }
-
-    /** True if exactly this entry is in a write cache. */
     boolean holds(long ledgerId, long entryId) {
         return holds(active, ledgerId, entryId) || (flushing != null && holds(flushing, ledgerId, entryId));
     }
@@ -237,11 +235,6 @@ final class CacheShard {
     /** True when so much waits to be flushed that nothing should be added which can wait. */
     boolean crowded() {
         return active.bytes() >= pool.bytesMax() / 4;
-    }
-
-    private static boolean has(WriteCache cache, long ledgerId, long from, long to) {
-        WriteCache.CachedLedger ledger = cache.find(ledgerId);
-        return ledger != null && ledger.size() > 0 && ledger.first() <= to && ledger.last() >= from;
     }
 
     /** True if a write cache says that the ledger was deleted. */

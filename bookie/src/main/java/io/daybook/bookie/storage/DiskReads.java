@@ -81,7 +81,7 @@ final class DiskReads {
         /**
          * {@code block} has the entry that was asked for; it is valid until this returns.
          *
-         * @param current whether all of the block is as new as the question; else only that entry is
+         * @param current whether the other entries of the block count as far as no write cache has them; else only that entry does
          */
         void accept(
                 @Nullable FetchedBlock block,
@@ -132,7 +132,7 @@ final class DiskReads {
                 && track.window > WINDOW_MIN
                 && track.fetches.isEmpty()
                 && block.last() + 1 == track.expected
-                && !shard.isWritten(ledgerId, track.expected)) {
+                && !shard.holds(ledgerId, track.expected)) {
             track.window = Math.min(windowMax, track.window * 2);
             start(new Fetch(track, track.expected, Long.MAX_VALUE, track.window));
         }
@@ -310,14 +310,14 @@ final class DiskReads {
         }
     }
 
-    /** Whether no entry of a block can have been written again when, or since, it was asked for. */
+    /** Whether all that was written to a block's ledger since it was asked for is in the write caches still, and no deletion. */
     private boolean isCurrent(FetchedBlock block, long epoch) {
-        return epoch == shard.epoch() && !shard.isWrittenAgain(block);
+        return epoch == shard.epoch() && !shard.forgotten(block.ledgerId());
     }
 
     /** Caches a block unless an entry of it may have been written again since it was asked for. */
     private void keep(FetchedBlock block, long epoch) {
-        if (isCurrent(block, epoch)) {
+        if (isCurrent(block, epoch) && shard.lastUnwritten(block.ledgerId(), block.first()) >= block.last()) {
             cache.add(block);
             metrics.readBytes.set(cache.bytes());
         } else {

@@ -39,9 +39,15 @@ class EntryTable {
         return count == 0 ? -1 : cells[count * 2 - 2];
     }
 
-    /** Lowest id; not to be asked of an empty table. */
-    final long first() {
-        return fullCount == 0 ? cells[0] : full[0].first();
+    /** The end of the gap that begins with {@code id}: the id before the first one here that is not less, {@link Long#MAX_VALUE} if there is none. */
+    final long gapEnd(long id) {
+        if (id > last()) {
+            return Long.MAX_VALUE;
+        }
+        int leaf = leafFor(id);
+        int at = search(cells(leaf), count(leaf), id);
+        int next = at >= 0 ? at : -at - 1;
+        return (next < count(leaf) ? cells(leaf)[next * 2] : cells(leaf + 1)[0]) - 1;
     }
 
     /** The place of an entry, or −1. */

@@ -64,7 +64,7 @@ final class RecordRead {
                 fetch();
                 return;
             }
-            take(block, shard.isWrittenAgain(block) ? 1 : Integer.MAX_VALUE);
+            take(block, shard.lastUnwritten(wanted.ledgerId, next));
         }
         finish();
     }
@@ -85,7 +85,7 @@ final class RecordRead {
             @Nullable ReadOutcome outcome,
             @Nullable BookieException failure) {
         if (block != null) {
-            take(block, current ? Integer.MAX_VALUE : 1);
+            take(block, current ? Math.max(next, shard.lastUnwritten(wanted.ledgerId, next)) : next);
             resume();
         } else if (count > 0 || outcome instanceof ReadOutcome.Missing) {
             finish(); // what stands behind a bad entry is for another request
@@ -121,14 +121,14 @@ final class RecordRead {
         }
     }
 
-    /** Takes entries from {@code block}, which has the next one, without looking elsewhere for up to {@code most} of them. */
-    private void take(FetchedBlock block, int most) {
+    /** Takes entries from {@code block}, which has the next one, without looking elsewhere up to entry {@code last}. */
+    private void take(FetchedBlock block, long last) {
         int partsBefore = parts.size();
         shared = 0;
         int at = block.indexOf(next);
         int from = at; // first of the piece that is being collected
         int end = at; // behind its last
-        for (int taken = 0; taken < most && at >= 0 && wantsMore() && accept(block.length(at)); taken++) {
+        while (next <= last && at >= 0 && wantsMore() && accept(block.length(at))) {
             if (at != end || (end > from && !block.adjacent(end - 1))) {
                 pass(block, from, end - 1);
                 from = at;

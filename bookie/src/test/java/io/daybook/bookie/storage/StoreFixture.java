@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.DurableLog.Kind;
 import io.daybook.bookie.ReadOutcome;
@@ -43,6 +44,7 @@ final class StoreFixture {
 
     EntryIndex index = EntryIndex.heap();
     TieredEntryStore store;
+    Metrics metrics;
     StoreLoops loops;
 
     StoreFixture(long seed) {
@@ -74,9 +76,11 @@ final class StoreFixture {
     /** Opens, replays, flushes and releases, as a bookie does before it registers. */
     Promise<Void> startLater() {
         loops = new StoreLoops(node.loops("owner", owners), node.loop("flush"), node.loops("read", 2));
+        metrics = new Metrics();
         Loop main = node.loop("main");
         Promise<Void> started = main.promise();
-        main.execute(() -> TieredEntryStore.open(config, node.disk(), loops, index, buffers, failures::add, main)
+        main.execute(() -> TieredEntryStore.open(
+                        config, node.disk(), loops, index, buffers, failures::add, main, metrics)
                 .whenComplete((opened, failure) -> {
                     if (opened == null) {
                         started.completeExceptionally(failure);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Disk;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.ReadOutcome;
@@ -123,6 +124,27 @@ final class TieredEntryStoreTest {
         fixture.loseIndex();
         fixture.start();
         assertThat(fixture.bytes(7, 20)).isEqualTo(body(7, 20, 2, 90));
+    }
+
+    @Test
+    void fetchesWholeStretchesBetweenEntriesThatAreInMemory() {
+        for (int i = 0; i < 300; i++) {
+            fixture.mustPut(7, i, body(7, i, 1, 100));
+        }
+        fixture.flush();
+        List<Integer> again = List.of(0, 200, 300);
+        again.forEach(i -> fixture.mustPut(7, i, body(7, i, 2, 100)));
+
+        List<byte[]> batch = fixture.batch(7, 0, 301, 1 << 20);
+
+        assertThat(batch).hasSize(301);
+        for (int i = 0; i <= 300; i++) {
+            assertThat(batch.get(i)).as("entry %d", i).isEqualTo(body(7, i, again.contains(i) ? 2 : 1, 100));
+        }
+        assertThat(fixture.metrics.series())
+                .filteredOn(series -> series.name().equals("daybook.disk.read.seconds"))
+                .extracting(Metrics.Series::value)
+                .containsExactly(2L);
     }
 
     @Test
