@@ -333,13 +333,13 @@ public record BookieConfig(
         }
     }
 
-    /** One loop per two processors: the journal, the flusher and the kernel want some too. */
     /** Less in a small container, where Java allows less outside its heap. */
     private static DataSize defaultMemory() {
         long allowed = PlatformDependent.maxDirectMemory() >> 20 << 20;
         return DataSize.bytes(Math.max(MEMORY_MIN.bytes(), Math.min(MEMORY.bytes(), allowed)));
     }
 
+    /** One loop per two processors: the journal, the flusher and the kernel want some too. */
     private static int defaultLoops() {
         return Math.max(1, Math.min(16, Runtime.getRuntime().availableProcessors() / 2));
     }

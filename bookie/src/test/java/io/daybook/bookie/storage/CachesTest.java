@@ -4,6 +4,7 @@ import static io.daybook.bookie.storage.StoreFixture.body;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.DirectMemory;
+import io.daybook.bookie.entrylog.LedgerNote;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -35,6 +36,8 @@ final class CachesTest {
         assertThat(table.last()).isEqualTo(model.isEmpty() ? -1 : model.lastKey());
         for (long id = 0; id <= 2000; id++) {
             assertThat(table.find(id)).isEqualTo(model.getOrDefault(id, -1L));
+            Long next = model.ceilingKey(id);
+            assertThat(table.gapEnd(id)).isEqualTo(next == null ? Long.MAX_VALUE : next - 1);
         }
         List<Long> walked = new ArrayList<>();
         EntryTable.Walk walk = table.new Walk();
@@ -109,6 +112,16 @@ final class CachesTest {
             assertThat(DirectMemory.used() - before).isLessThan(24 << 20);
             cache.recycle();
         }
+    }
+
+    @Test
+    void anEntryAboveTheWholeBudgetGetsInBesideNotes() {
+        WriteCache cache = new WriteCache(new ChunkPool(64 << 10));
+        cache.note(LedgerNote.fence(8));
+
+        assertThat(cache.put(7, 0, Unpooled.wrappedBuffer(body(7, 0, 1, 100_000))))
+                .isTrue();
+        assertThat(cache.put(7, 1, Unpooled.wrappedBuffer(body(7, 1, 1, 0)))).isFalse();
     }
 
     @Test
