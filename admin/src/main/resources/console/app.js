@@ -52,7 +52,7 @@ function navigation(name) {
 
 function connection() {
   const words = !state.connected ? "No connection to this server; trying again" : state.overview ? "Live" : "Connecting…";
-  return h(`p.connection${state.connected ? "" : ".away"}`, { role: "status" }, words);
+  return h(`p.connection${!state.connected ? ".away" : state.overview ? "" : ".waiting"}`, { role: "status" }, words);
 }
 
 function go() {

@@ -21,10 +21,11 @@ function health(overview, bookies) {
   const all = writable + readOnly + down;
   const wrong = overview.findings.filter((finding) => finding.severity !== "NOTE").length;
   const asked = bookies?.bookies.some((bookie) => bookie.report || bookie.silence); // until then nothing is known of disks
-  const well = asked || writable + readOnly === 0 ? "The cluster is healthy" : "Asking the bookies how they are…";
+  const waiting = wrong === 0 && !asked && writable + readOnly > 0;
+  const well = waiting ? "Asking the bookies how they are…" : "The cluster is healthy";
   const counts = [[writable, "writable"], [readOnly, "read-only"], [down, "down"]].filter(([number]) => number > 0);
   return h(
-    `div.health.${overview.health.toLowerCase()}`,
+    `div.health.${waiting ? "waiting" : overview.health.toLowerCase()}`,
     { role: "status" },
     h("h1", null, wrong === 0 ? well : capital(plural(wrong, "problem"))),
     h("p", null, all === 0 ? "No bookie has joined it yet." : `${capital(plural(all, "bookie"))}: ${counts.map(([number, word]) => `${number} ${word}`).join(", ")}.`),
