@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
@@ -48,13 +49,18 @@ class HeadLimitTest {
     private static void dawdle(Socket socket) throws IOException {
         socket.setSoTimeout(20);
         socket.getOutputStream().write("GET / HTTP/1.1\r\nX-Long: ".getBytes(US_ASCII));
-        while (true) {
-            try {
-                assertThat(socket.getInputStream().read()).isEqualTo(-1);
-                return;
-            } catch (SocketTimeoutException open) {
-                socket.getOutputStream().write('x');
-            }
+        while (takesALetter(socket)) {}
+    }
+
+    private static boolean takesALetter(Socket socket) throws IOException {
+        try {
+            socket.getOutputStream().write('x');
+            assertThat(socket.getInputStream().read()).isEqualTo(-1);
+            return false;
+        } catch (SocketTimeoutException open) {
+            return true;
+        } catch (SocketException reset) {
+            return false; // how TCP tells of a hang-up with a letter on its way
         }
     }
 
