@@ -38,8 +38,14 @@ final class LedgerSimulationTest {
     }
 
     @Test
-    void noInvariantBreaksInTwentyThousandSchedules() {
-        holds(new LedgerScenario(), FIRST_SEED, 20_000);
+    void noInvariantBreaks() {
+        holds(new LedgerScenario(), FIRST_SEED, 10_000);
+    }
+
+    @Test
+    @Tag("long")
+    void norInManyMoreSchedules() {
+        holds(new LedgerScenario(), FIRST_SEED + 10_000, 40_000);
     }
 
     @Test

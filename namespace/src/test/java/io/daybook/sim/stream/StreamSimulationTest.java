@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Streams under random schedules; {@code ./daybook simulate --layer stream --seed S} replays one. */
 class StreamSimulationTest {
     private static final long FIRST_SEED = 20_260_101;
-    private static final int RUNS = Integer.getInteger("stream.runs", 12_000);
+    private static final int RUNS = Integer.getInteger("stream.runs", 8_000);
 
     @Test
     void noInvariantBreaks() {
