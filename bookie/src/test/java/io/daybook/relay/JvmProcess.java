@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A main class of the tests in a JVM of its own, without the leak detection of tests: what is measured there counts. */
-final class JvmProcess implements AutoCloseable {
+public final class JvmProcess implements AutoCloseable {
     private final Process process;
     private final BufferedReader out;
     private final Path errors;
@@ -23,8 +23,19 @@ final class JvmProcess implements AutoCloseable {
 
     /** Runs {@code main}, which ends when its standard input does; standard error goes to a file in {@code folder}. */
     static JvmProcess start(Path folder, Class<?> main, List<String> arguments) throws IOException {
+        return start(List.of(), folder, main, arguments);
+    }
+
+    /** As {@link #start}, for what stands for other machines: it gets the processor time that is left. */
+    public static JvmProcess startNice(Path folder, Class<?> main, List<String> arguments) throws IOException {
+        return start(List.of("nice", "-n", "19"), folder, main, arguments);
+    }
+
+    private static JvmProcess start(List<String> before, Path folder, Class<?> main, List<String> arguments)
+            throws IOException {
         Path errors = Files.createTempFile(folder, main.getSimpleName(), ".log");
-        List<String> command = new ArrayList<>(List.of(
+        List<String> command = new ArrayList<>(before);
+        command.addAll(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx768m",
                 "-XX:MaxDirectMemorySize=1g",
@@ -51,7 +62,7 @@ final class JvmProcess implements AutoCloseable {
     }
 
     /** Gives it a line that begins with a word, and returns what it prints after that word on its next line. */
-    String ask(String line) throws IOException {
+    public String ask(String line) throws IOException {
         process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();
         return answer(line.split(" ", 2)[0]);

@@ -22,24 +22,22 @@ import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.WireV3;
 import io.daybook.ledger.transport.Buffers;
 import io.daybook.ledger.transport.ForcedClient;
+import io.daybook.relay.JvmProcess;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.util.ResourceLeakDetector;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -47,14 +45,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Thousands of peers at once that want to keep a bookie on TLS from its work. Prints the figures of docs/security.md. */
+/** Thousands of peers at once that want to keep a bookie on TLS from its work. Prints its figures. */
 @Tag("long")
 @Timeout(600)
 final class CrowdTest {
     private static final int CROWD = 5_000;
     private static final Duration CLOSED_MAX = Duration.ofSeconds(15);
-    private static final long BYTE_EVERY_NANOS = Duration.ofSeconds(5).toNanos();
-    private static final int TIMED = 5_000;
+    private static final int WARM_UP_VISITS = 3;
     private static final int REQUESTS = 1_000_000;
     private static final int AT_ONCE = 500;
 
@@ -89,16 +86,20 @@ final class CrowdTest {
         cluster.close();
     }
 
-    /** Microseconds that all but one in a hundred appends take, one after the other. */
-    private static long p99() throws Exception {
-        long[] micros = new long[TIMED];
-        for (int i = 0; i < TIMED; i++) {
+    /** Microseconds that all but one in a hundred appends take, made one after the other until {@code end}. */
+    private static long p99(Future<?> end) throws Exception {
+        LongStream.Builder micros = LongStream.builder();
+        while (!end.isDone()) {
             long began = System.nanoTime();
             OneLedger.get(writer.append(Unpooled.buffer().writeZero(100)));
-            micros[i] = (System.nanoTime() - began) / 1_000;
+            micros.add((System.nanoTime() - began) / 1_000);
         }
-        Arrays.sort(micros);
-        return micros[TIMED * 99 / 100];
+        long[] sorted = micros.build().sorted().toArray();
+        return sorted[sorted.length * 99 / 100];
+    }
+
+    private static Future<?> after(Duration time) {
+        return new CompletableFuture<Boolean>().completeOnTimeout(true, time.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static long memory() {
@@ -107,80 +108,41 @@ final class CrowdTest {
         return heap.totalMemory() - heap.freeMemory() + Buffers.POOL.pinnedDirectMemory();
     }
 
-    /** S-4: handshakes of one byte every five seconds, from many machines. */
+    /** S-4. While Java compiles, p99 is several times higher with or without a crowd, so the first visits are not judged by it. */
     @Test
     void whoDawdlesHoldsNobodyUp() throws Exception {
-        p99();
-        long alone = p99();
-        long before = memory();
         HostPort bookie = cluster.address(0);
-        try (Selector selector = Selector.open()) {
-            List<SocketChannel> open = new ArrayList<>();
-            long began = System.nanoTime();
-            for (int i = 0; i < CROWD; i++) {
-                SocketChannel peer = SocketChannel.open();
-                peer.bind(new InetSocketAddress("127.1.%d.%d".formatted(i % 100, 1 + i / 100 % 5), 0));
-                peer.connect(new InetSocketAddress(bookie.host(), bookie.port()));
-                peer.configureBlocking(false);
-                peer.register(selector, SelectionKey.OP_READ);
-                open.add(peer);
+        List<String> arguments = List.of(bookie.host(), "" + bookie.port(), "" + CROWD);
+        try (JvmProcess crowd = JvmProcess.startNice(folder, Dawdlers.class, arguments)) {
+            for (int i = 0; i < WARM_UP_VISITS; i++) {
+                slowedBy(crowd);
             }
-            CompletableFuture<Long> among = CompletableFuture.supplyAsync(() -> {
-                try {
-                    return p99();
-                } catch (Exception failed) {
-                    throw new IllegalStateException(failed);
-                }
-            });
+
+            assertThat(slowedBy(crowd)).isLessThan(2);
+        }
+    }
+
+    /** By what factor p99 is higher from before the first of the crowd comes until the last has gone. */
+    private static double slowedBy(JvmProcess crowd) throws Exception {
+        long alone = p99(after(Duration.ofSeconds(10)));
+        long before = memory();
+        long began = System.nanoTime();
+        FutureTask<Long> visit = new FutureTask<>(() -> {
+            crowd.ask("come");
             long added = memory() - before;
-            long nextByte = System.nanoTime();
-            while (!open.isEmpty()) {
-                if (System.nanoTime() - nextByte >= 0) {
-                    nextByte += BYTE_EVERY_NANOS;
-                    open.forEach(CrowdTest::sendOne);
-                }
-                selector.select(100);
-                for (SelectionKey ready : selector.selectedKeys()) {
-                    SocketChannel peer = (SocketChannel) ready.channel();
-                    if (over(peer)) {
-                        peer.close();
-                    }
-                }
-                selector.selectedKeys().clear();
-                open.removeIf(peer -> !peer.isOpen());
-            }
-            long lasted = (System.nanoTime() - began) / 1_000_000;
-            System.out.printf(
-                    "%d peers that dawdle: appends p99 %d µs, alone %d µs; %d KiB more memory; all closed after %d ms%n",
-                    CROWD, among.join(), alone, added >> 10, lasted);
-            assertThat(lasted).isLessThan(CLOSED_MAX.toMillis());
-            assertThat(added).isLessThan(64 << 20);
-            assertThat(among.join()).isLessThan(2 * alone);
-        }
-    }
+            crowd.ask("stay");
+            return added;
+        });
+        new Thread(visit, "visit").start();
+        long among = p99(visit);
+        Duration lasted = Duration.ofNanos(System.nanoTime() - began);
+        System.out.printf(
+                "%d peers that dawdle: appends p99 %d µs, alone %d µs; %d KiB more memory; all closed after %d ms%n",
+                CROWD, among, alone, visit.get() >> 10, lasted.toMillis());
 
-    private static void sendOne(SocketChannel peer) {
-        try {
-            peer.write(ByteBuffer.wrap(new byte[] {22})); // how a handshake begins, and how its record is long
-        } catch (IOException closed) {
-            close(peer);
-        }
-    }
-
-    private static void close(SocketChannel peer) {
-        try {
-            peer.close();
-        } catch (IOException impossible) {
-            throw new IllegalStateException(impossible);
-        }
-    }
-
-    private static boolean over(SocketChannel peer) {
-        try {
-            return peer.read(ByteBuffer.allocate(100)) < 0;
-        } catch (IOException reset) {
-            return true;
-        }
+        assertThat(lasted).isLessThan(CLOSED_MAX);
+        assertThat(visit.get()).isLessThan(64 << 20);
+        return (double) among / alone;
     }
 
     /** S-6: neither who may not nor who may can fill the bookie with ledgers that do not exist. */

@@ -1,0 +1,81 @@
+package io.daybook.bookie.embedded;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+
+/** A process of peers at many loopback addresses whose handshakes have one byte every five seconds. Its arguments are host, port and how many they are. */
+final class Dawdlers {
+    private static final long BYTE_EVERY_NANOS = Duration.ofSeconds(5).toNanos();
+    private static final byte HANDSHAKE = 22; // how a handshake begins, and how its record is long
+
+    private Dawdlers() {}
+
+    /** On the line "come" all connect, on "stay" they dawdle until they are closed; each line is said back when that is done. */
+    public static void main(String[] arguments) throws IOException {
+        var server = new InetSocketAddress(arguments[0], Integer.parseInt(arguments[1]));
+        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        try (Selector peers = Selector.open()) {
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                switch (line) {
+                    case "come" -> come(peers, server, Integer.parseInt(arguments[2]));
+                    case "stay" -> stay(peers);
+                    default -> throw new IllegalArgumentException(line);
+                }
+                System.out.println(line);
+            }
+        }
+    }
+
+    private static void come(Selector peers, InetSocketAddress server, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            SocketChannel peer = SocketChannel.open();
+            peer.bind(new InetSocketAddress("127.1.%d.%d".formatted(i % 100, 1 + i / 100 % 5), 0));
+            peer.connect(server);
+            peer.configureBlocking(false);
+            peer.register(peers, SelectionKey.OP_READ);
+        }
+    }
+
+    private static void stay(Selector peers) throws IOException {
+        long nextByte = System.nanoTime();
+        while (!peers.keys().isEmpty()) {
+            if (System.nanoTime() - nextByte >= 0) {
+                nextByte += BYTE_EVERY_NANOS;
+                for (SelectionKey peer : peers.keys()) {
+                    sendOne((SocketChannel) peer.channel());
+                }
+            }
+            peers.select(100);
+            for (SelectionKey ready : peers.selectedKeys()) {
+                if (over((SocketChannel) ready.channel())) {
+                    ready.channel().close();
+                }
+            }
+            peers.selectedKeys().clear();
+        }
+    }
+
+    private static void sendOne(SocketChannel peer) throws IOException {
+        try {
+            peer.write(ByteBuffer.wrap(new byte[] {HANDSHAKE}));
+        } catch (IOException closed) {
+            peer.close();
+        }
+    }
+
+    private static boolean over(SocketChannel peer) {
+        try {
+            return peer.read(ByteBuffer.allocate(100)) < 0;
+        } catch (IOException reset) {
+            return true;
+        }
+    }
+}
