@@ -84,8 +84,8 @@ final class DaybookProcess implements AutoCloseable {
     private static DaybookProcess start(
             Path errors, Map<String, String> environment, ProcessBuilder.Redirect input, List<String> words)
             throws IOException {
-        List<String> java = List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> java = new ArrayList<>(ClassArchive.java());
+        java.addAll(List.of(
                 "-Xmx" + environment.getOrDefault(HEAP, "256m"),
                 "-XX:MaxDirectMemorySize=256m",
                 "-XX:+UseSerialGC",
@@ -93,9 +93,7 @@ final class DaybookProcess implements AutoCloseable {
                 "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-                "io.daybook.cli.Main");
+                "io.daybook.cli.Main"));
         return start(java, errors, environment, input, words);
     }
 
