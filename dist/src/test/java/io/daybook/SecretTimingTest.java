@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.function.Predicate;
+import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -75,19 +76,20 @@ class SecretTimingTest {
             times[kind][count[kind]++] = System.nanoTime() - began;
         }
         assertThat(accepted).isZero();
-        double[] all = Arrays.copyOf(times[0], count[0]);
-        Arrays.sort(all);
-        double slow = all[count[0] * 9 / 10];
-        double[] first = quick(times[0], count[0], slow);
-        double[] last = quick(times[1], count[1], slow);
+        double[] all = DoubleStream.concat(measured(times[0], count[0]), measured(times[1], count[1]))
+                .sorted()
+                .toArray();
+        double slow = all[all.length * 9 / 10]; // of both kinds, so that the slower one keeps most of its times
+        double[] first =
+                measured(times[0], count[0]).filter(time -> time <= slow).toArray();
+        double[] last =
+                measured(times[1], count[1]).filter(time -> time <= slow).toArray();
         return (mean(last) - mean(first)) / Math.sqrt(variance(last) / last.length + variance(first) / first.length);
     }
 
-    private static double[] quick(double[] times, int count, double slow) {
-        // the first ones ran before Java had compiled them
-        return Arrays.stream(times, SAMPLES / 10, count)
-                .filter(time -> time <= slow)
-                .toArray();
+    /** Without the first ones, which ran before Java had compiled them. */
+    private static DoubleStream measured(double[] times, int count) {
+        return Arrays.stream(times, SAMPLES / 10, count);
     }
 
     private static double mean(double[] times) {
