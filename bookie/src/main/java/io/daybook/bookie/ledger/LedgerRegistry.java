@@ -4,9 +4,9 @@ import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
-import io.netty.util.collection.LongObjectHashMap;
-import io.netty.util.collection.LongObjectMap;
 import java.security.MessageDigest;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * The ledgers of one loop: at most one {@link HostedLedger} per id (R15), made at first use from what the store knows, forgotten when
@@ -20,7 +20,8 @@ public final class LedgerRegistry {
     private final LedgerServices services;
     private final int residentMax;
 
-    private final LongObjectMap<HostedLedger> ledgers = new LongObjectHashMap<>(); // by place
+    // Chained, so that ids that follow each other lie side by side and yet one is removed without moving the others.
+    private final Map<Long, HostedLedger> ledgers = new HashMap<>();
     private final LongPolls polls;
     private final ExplicitLac.Queue explicitLacs;
     private final Adds adds;
@@ -46,13 +47,13 @@ public final class LedgerRegistry {
 
     /** The one object of this ledger; good for the running task, not to be kept. */
     public HostedLedger ledger(long ledgerId) {
-        HostedLedger ledger = ledgers.get(place(ledgerId));
+        HostedLedger ledger = ledgers.get(ledgerId);
         if (ledger == null) {
             if (ledgers.size() >= sweepAt) {
                 sweep();
             }
             ledger = new HostedLedger(ledgerId, loop, services, this);
-            ledgers.put(place(ledgerId), ledger);
+            ledgers.put(ledgerId, ledger);
             ledger.load();
         }
         ledger.wasUsed(true);
@@ -123,22 +124,12 @@ public final class LedgerRegistry {
 
     /** Forgets idle ledgers that were not asked for since the last sweep; the next sweep comes after as many again. */
     void sweep() {
-        for (var entries = ledgers.entries().iterator(); entries.hasNext(); ) {
-            HostedLedger ledger = entries.next().value();
-            if (!ledger.wasUsed(false) && ledger.idle()) {
-                entries.remove();
-            }
-        }
+        ledgers.values().removeIf(ledger -> !ledger.wasUsed(false) && ledger.idle());
         sweepAt = Math.max(residentMax, ledgers.size() + Math.max(1, residentMax / 4));
     }
 
-    /** Another number for each id. Ids that follow each other would lie side by side in the map, which moves all that lie behind one that is removed. */
-    private static long place(long ledgerId) {
-        return ledgerId * 0x9E3779B97F4A7C15L;
-    }
-
     void drop(HostedLedger ledger) {
-        HostedLedger dropped = ledgers.remove(place(ledger.id()));
+        HostedLedger dropped = ledgers.remove(ledger.id());
         Check.state(
                 dropped == null || dropped == ledger, "two objects were in charge of ledger %s at once", ledger.id());
     }
