@@ -1,5 +1,7 @@
 package io.daybook.ledger;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The name of a bookie in metadata, stable when its address changes (R2).
  *
@@ -32,6 +34,17 @@ public record BookieId(String value) implements Comparable<BookieId> {
             }
         }
         return true;
+    }
+
+    /** Written out, since each add compares ids several times, and the one that a record is given is slow until it is compiled. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other == this || other instanceof BookieId id && value.equals(id.value);
+    }
+
+    @Override
+    public int hashCode() {
+        return value.hashCode();
     }
 
     @Override

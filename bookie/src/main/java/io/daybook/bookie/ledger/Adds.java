@@ -59,7 +59,8 @@ final class Adds {
             put(ledger, group);
         } else if (!group.single()) {
             oneByOne(ledger, group, 0);
-        } else if (!check.acceptable(group.entries(), group.recovery, ledger.digest())) {
+        } else if (!check.acceptable(
+                group.entries(), EntryHeader.entryId(group.entries()), group.recovery, ledger.digest())) {
             group.refuse(Status.BAD_REQUEST);
         } else {
             lookForCopy(ledger, group);
@@ -74,7 +75,7 @@ final class Adds {
         boolean good = true;
         while (good && walk.next()) {
             long entry = EntryHeader.entryId(entries);
-            good = entry > last && check.acceptable(entries, group.recovery, ledger.digest());
+            good = entry > last && check.acceptable(entries, entry, group.recovery, ledger.digest());
             last = entry;
         }
         walk.rewind();

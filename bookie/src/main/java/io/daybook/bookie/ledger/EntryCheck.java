@@ -19,10 +19,11 @@ final class EntryCheck {
      * Whether the entry may be stored (R21).
      *
      * @param body at least {@link EntryHeader#IDS_SIZE} bytes
+     * @param entryId as it stands in {@code body}
      * @param digest null if the ledger's record was not read: then little is asked
      */
-    boolean acceptable(ByteBuf body, boolean recovery, @Nullable DigestType digest) {
-        if (EntryHeader.entryId(body) < 0) {
+    boolean acceptable(ByteBuf body, long entryId, boolean recovery, @Nullable DigestType digest) {
+        if (entryId < 0) {
             return false;
         }
         if (digest == null) {
@@ -34,7 +35,7 @@ final class EntryCheck {
         }
         if (!recovery) {
             long lac = EntryHeader.lastAddConfirmed(body);
-            if (lac < -1 || lac >= EntryHeader.entryId(body)) {
+            if (lac < -1 || lac >= entryId) {
                 return false;
             }
         }

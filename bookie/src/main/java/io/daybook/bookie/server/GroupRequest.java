@@ -46,13 +46,11 @@ final class GroupRequest {
         }
         FrameAppend shared = session.home().ledgers().share(entries);
         int to = entries.readerIndex();
-        int end = entries.writerIndex();
         int from = to;
         int first = 0;
         long ledgerId = EntryGroup.firstLedger(entries);
         for (int index = 0; index < request.count(); index++) {
-            entries.setIndex(to, end);
-            long next = EntryGroup.firstLedger(entries);
+            long next = entries.getLong(to + EntryGroup.LENGTH_SIZE);
             if (next != ledgerId) {
                 add(ledgerId, first, index, entries.setIndex(from, to), shared);
                 ledgerId = next;

@@ -52,9 +52,9 @@ public final class EntryGroup {
             next = to;
             return true;
         }
-        group.setIndex(from, to);
         int length = to - next < LENGTH_SIZE ? -1 : group.getInt(next);
         if (length < 0 || length > to - next - LENGTH_SIZE) {
+            group.setIndex(from, to);
             throw new MalformedFrameException("no whole entry stands in a group where one should");
         }
         int body = next + LENGTH_SIZE;
