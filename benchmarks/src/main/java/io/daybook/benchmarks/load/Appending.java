@@ -2,6 +2,12 @@ package io.daybook.benchmarks.load;
 
 /** One log while it is written: what was handed in, and what was acknowledged. */
 final class Appending {
+    /**
+     * Appends outstanding until each log has had its first. For that one each bookie asks ZooKeeper, and servers that have just started may take longer for a
+     * thousand than a client waits.
+     */
+    static final int FIRST_APPENDS_MAX = 64;
+
     private final LoadLog log;
     private final int number;
 

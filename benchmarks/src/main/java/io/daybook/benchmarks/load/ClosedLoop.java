@@ -24,6 +24,7 @@ final class ClosedLoop implements LoadLog.Acks {
     private final Lane lane;
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
+    private int outstandingMax; // the window, from the second round over the logs on
     private int outstanding;
     private int turn;
     private boolean filling;
@@ -41,6 +42,7 @@ final class ClosedLoop implements LoadLog.Acks {
                 new Appending[logs.stream().mapToInt(Appending::number).max().orElse(-1) + 1];
         logs.forEach(log -> byNumber[log.number()] = log);
         this.window = window;
+        this.outstandingMax = Math.min(window, Appending.FIRST_APPENDS_MAX);
         this.payloads = payloads;
         this.clock = clock;
         this.gate = gate;
@@ -62,10 +64,13 @@ final class ClosedLoop implements LoadLog.Acks {
 
     private void fill(long now) {
         filling = true;
-        while (outstanding < window && gate.open()) {
+        while (outstanding < outstandingMax && gate.open()) {
             outstanding++;
             logs.get(turn).append(payloads, now, this);
-            turn = turn + 1 == logs.size() ? 0 : turn + 1;
+            if (++turn == logs.size()) {
+                turn = 0;
+                outstandingMax = window;
+            }
         }
         filling = false;
         if (outstanding == 0 && !gate.open()) {

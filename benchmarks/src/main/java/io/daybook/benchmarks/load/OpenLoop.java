@@ -103,9 +103,10 @@ final class OpenLoop implements LoadLog.Acks {
                     return;
                 }
             }
-            if (outstanding() >= outstandingMax) {
+            int room = sent < logs.size() ? Math.min(outstandingMax, Appending.FIRST_APPENDS_MAX) : outstandingMax;
+            if (outstanding() >= room) {
                 stalled.set(true);
-                if (outstanding() >= outstandingMax || !stalled.compareAndSet(true, false)) {
+                if (outstanding() >= room || !stalled.compareAndSet(true, false)) {
                     return; // an acknowledgement calls, or has called, again
                 }
             }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -50,6 +51,19 @@ class ClosedLoopTest {
             assertThat(log.mostOutstanding()).isEqualTo(2);
             assertThat(log.appended()).hasSize(202).isSorted().doesNotHaveDuplicates();
         }
+    }
+
+    @Test
+    void opensItsWindowOnceEachLogHasHadItsFirstAppend() {
+        List<SlowLog> logs =
+                Stream.generate(() -> new SlowLog(loop, MILLISECOND)).limit(200).toList();
+
+        closed(1000, logs.toArray(LoadLog[]::new)).start();
+
+        loop.runUntil(2 * MILLISECOND + 1);
+        assertThat(logs.stream().mapToLong(SlowLog::outstanding).sum()).isEqualTo(64);
+        loop.runUntil(3 * MILLISECOND + 1);
+        assertThat(logs.stream().mapToLong(SlowLog::outstanding).sum()).isEqualTo(1000);
     }
 
     @Test

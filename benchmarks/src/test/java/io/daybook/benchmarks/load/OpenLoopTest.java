@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +48,20 @@ class OpenLoopTest {
         assertThat(second.appended()).hasSize(5000);
         assertThat(open.lanes()).as("two logs, one thread").hasSize(1);
         assertThat(latencies(open).getMaxValue()).isBetween(MILLISECOND, MILLISECOND + MILLISECOND / 500);
+    }
+
+    @Test
+    void holdsBackWhatIsDueUntilEachLogHasHadItsFirstAppend() {
+        SlowLog[] logs =
+                Stream.generate(() -> new SlowLog(loop, SECOND)).limit(100).toArray(SlowLog[]::new);
+        OpenLoop open = open(1000, 100_000, logs);
+
+        open.start();
+
+        loop.runUntil(SECOND - 1);
+        assertThat(open.sent()).isEqualTo(64);
+        loop.runUntil(2 * SECOND - 1);
+        assertThat(open.sent()).isEqualTo(2000);
     }
 
     @Test
