@@ -39,13 +39,13 @@ final class LedgerSimulationTest {
 
     @Test
     void noInvariantBreaks() {
-        holds(new LedgerScenario(), FIRST_SEED, 10_000);
+        holds(new LedgerScenario(), FIRST_SEED, 5_000);
     }
 
     @Test
     @Tag("long")
     void norInManyMoreSchedules() {
-        holds(new LedgerScenario(), FIRST_SEED + 10_000, 40_000);
+        holds(new LedgerScenario(), FIRST_SEED + 5_000, 45_000);
     }
 
     @Test

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Streams under random schedules; {@code ./daybook simulate --layer stream --seed S} replays one. */
 class StreamSimulationTest {
     private static final long FIRST_SEED = 20_260_101;
-    private static final int RUNS = Integer.getInteger("stream.runs", 8_000);
+    private static final int RUNS = Integer.getInteger("stream.runs", 4_000);
 
     @Test
     void noInvariantBreaks() {
@@ -22,7 +22,7 @@ class StreamSimulationTest {
     @Test
     @Tag("long")
     void norInManyMoreSchedules() {
-        holds(FIRST_SEED + RUNS, 50_000);
+        holds(FIRST_SEED + RUNS, 54_000);
     }
 
     private static void holds(long first, int runs) {

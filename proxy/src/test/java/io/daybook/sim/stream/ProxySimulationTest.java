@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Proxies under random schedules; {@code ./daybook simulate --layer proxy --seed S} replays one. */
 class ProxySimulationTest {
     private static final long FIRST_SEED = 20_270_101;
-    private static final int RUNS = Integer.getInteger("proxy.runs", 8_000);
+    private static final int RUNS = Integer.getInteger("proxy.runs", 4_000);
 
     @Test
     void noInvariantBreaks() {
@@ -22,7 +22,7 @@ class ProxySimulationTest {
     @Test
     @Tag("long")
     void norInManyMoreSchedules() {
-        holds(FIRST_SEED + RUNS, 40_000);
+        holds(FIRST_SEED + RUNS, 44_000);
     }
 
     private static void holds(long first, int runs) {
