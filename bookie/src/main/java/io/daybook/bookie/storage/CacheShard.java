@@ -103,7 +103,7 @@ final class CacheShard {
     private void askForFlush() {
         if (!flushAsked) {
             flushAsked = true;
-            flusher.request();
+            flusher.halfFull();
         }
     }
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * their runs in the index, drops the caches, and releases the journal up to the noted position (R37). In this order, so that at every
  * moment each entry is in the journal or in listed files.
  *
- * <p><b>Threads.</b> {@link #request}, {@link #somethingToFlush}, {@link #flushNow} and {@link #flush} are safe from any loop; all else belongs to
+ * <p><b>Threads.</b> {@link #request}, {@link #halfFull}, {@link #somethingToFlush}, {@link #flushNow} and {@link #flush} are safe from any loop; all else belongs to
  * the flush loop.
  *
  * <p><b>Failure.</b> A failed write, sync or publication is final: the file is never listed, nothing is written any more (R38), and the bookie must
@@ -99,6 +99,17 @@ public final class Flusher {
     /** Asks for a flush soon. */
     void request() {
         loop.execute(this::startInformed);
+    }
+
+    /** The same, since half of the memory is taken. Where that went fast, the other half would not last until news have come and the flush has ended. */
+    void halfFull() {
+        loop.execute(() -> {
+            if (loop.clock().nanos() - filling < 2 * NEWS_WAIT) {
+                start();
+            } else {
+                startInformed();
+            }
+        });
     }
 
     /** Before flushes that can wait a little, {@code source} is asked; what it finds deleted need not be written. */

@@ -15,6 +15,7 @@ final class PacedFlushTest {
     private final StoreFixture fixture =
             new StoreFixture(new SimWorld(1), StoreFixture.config(DataSize.mebibytes(4), DataSize.gibibytes(1)));
     private long next;
+    private int newsAsked;
 
     @Test
     void whatFilledSlowlyIsWrittenInSmallPiecesWithPauses() {
@@ -42,6 +43,39 @@ final class PacedFlushTest {
         assertThat(fixture.world.runUntil(() -> fixture.released > 0, Duration.ofSeconds(5)))
                 .isTrue();
         assertThat(Duration.ofNanos(fixture.world.now() - begun)).isLessThan(Duration.ofMillis(200));
+    }
+
+    @Test
+    void cachesThatFillFastAreFlushedWithoutWaitingForNews() {
+        startWithNewsThatNeverCome();
+
+        for (int step = 0; step < 100; step++) { // half of the cache in 200 ms, and each entry finds room
+            put(ENTRIES / 20);
+            fixture.world.runFor(Duration.ofMillis(10));
+        }
+
+        assertThat(newsAsked).isZero();
+        assertThat(fixture.released).isPositive();
+    }
+
+    @Test
+    void cachesThatFillSlowlyWaitAWhileForNews() {
+        startWithNewsThatNeverCome();
+
+        while (fixture.released == 0) {
+            put(1);
+            fixture.world.runFor(STEP);
+        }
+
+        assertThat(newsAsked).isOne();
+    }
+
+    private void startWithNewsThatNeverCome() {
+        fixture.owners = 1;
+        fixture.start().store.beforeFlush(caller -> {
+            newsAsked++;
+            return caller.promise();
+        });
     }
 
     /** Fills the cache in 19 s until it is flushed. */
