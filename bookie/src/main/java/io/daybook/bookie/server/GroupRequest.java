@@ -45,28 +45,16 @@ final class GroupRequest {
             return;
         }
         FrameAppend shared = session.home().ledgers().share(entries);
-        int to = entries.readerIndex();
-        int from = to;
-        int first = 0;
-        long ledgerId = EntryGroup.firstLedger(entries);
-        for (int index = 0; index < request.count(); index++) {
-            long next = entries.getLong(to + EntryGroup.LENGTH_SIZE);
-            if (next != ledgerId) {
-                add(ledgerId, first, index, entries.setIndex(from, to), shared);
-                ledgerId = next;
-                first = index;
-                from = to;
-            }
-            to += EntryGroup.LENGTH_SIZE + entries.getInt(to);
+        Runs run = new Runs(entries);
+        while (run.next()) {
+            add(run.ledgerId, run.first, run.count, entries, shared);
         }
-        add(ledgerId, first, request.count(), entries.setIndex(from, to), shared);
         shared.append();
         entries.release();
     }
 
-    /** Adds the entries from {@code first} to before {@code end}, which are the borrowed {@code entries}, to their ledger. */
-    private void add(long ledgerId, int first, int end, ByteBuf entries, FrameAppend shared) {
-        int count = end - first;
+    /** Adds {@code count} entries from {@code first} on, which are the borrowed {@code entries}, to their ledger. */
+    private void add(long ledgerId, int first, int count, ByteBuf entries, FrameAppend shared) {
         if (ledgerId < 0) {
             ended(first, count, Status.BAD_REQUEST);
             return;
@@ -141,6 +129,37 @@ final class GroupRequest {
 
     private Response answer(AddOutcomes outcomes) {
         return new Response.GroupAdd(request.tag(), Status.OK, outcomes);
+    }
+
+    /** A walk over a well-formed group that narrows its buffer to one run after the other: entries of one ledger that follow each other. */
+    private static final class Runs {
+        private final ByteBuf entries;
+        private final int end;
+        private int to; // in the buffer
+        private long ledgerId;
+        private int first; // entry of the request
+        private int count;
+
+        Runs(ByteBuf entries) {
+            this.entries = entries;
+            this.to = entries.readerIndex();
+            this.end = entries.writerIndex();
+        }
+
+        boolean next() {
+            int from = to;
+            first += count;
+            for (count = 0; to < end; count++) {
+                long id = entries.getLong(to + EntryGroup.LENGTH_SIZE);
+                if (count > 0 && id != ledgerId) {
+                    break;
+                }
+                ledgerId = id;
+                to += EntryGroup.LENGTH_SIZE + entries.getInt(to);
+            }
+            entries.setIndex(from, to);
+            return count > 0;
+        }
     }
 
     /** The entries of one ledger; belongs to the ledger's loop. */

@@ -113,29 +113,32 @@ class EntryTable {
     /** A walk over the entries of a frozen table, ascending. */
     final class Walk {
         private int leaf;
+        private long[] in = cells(0);
+        private int number = count(0);
         private int at = -1;
 
         boolean next() {
-            at++;
-            while (leaf <= fullCount && at >= count(leaf)) {
+            if (++at == number && leaf < fullCount) {
                 leaf++;
+                in = cells(leaf);
+                number = count(leaf);
                 at = 0;
             }
-            return leaf <= fullCount;
+            return at < number;
         }
 
         long id() {
-            return cells(leaf)[at * 2];
+            return in[at * 2];
         }
 
         long place() {
-            return cells(leaf)[at * 2 + 1];
+            return in[at * 2 + 1];
         }
 
         /** The place of an entry further on in the same leaf, −1 if it has none there. */
         long placeAhead(int entries) {
             int ahead = at + entries;
-            return ahead < count(leaf) ? cells(leaf)[ahead * 2 + 1] : -1;
+            return ahead < number ? in[ahead * 2 + 1] : -1;
         }
     }
 

@@ -32,8 +32,7 @@ final class WriteCache {
     private final List<ByteBuf> chunks = new ArrayList<>(); // what places name: those, and a view of each large record
     private final Map<Long, CachedLedger> ledgers = new LinkedHashMap<>();
 
-    private ByteBuf chunk = Unpooled.EMPTY_BUFFER; // the last one
-    private int chunkAt;
+    private int rest; // bytes that are free at the end of the last chunk
     private long bytes;
     private long heapBytes;
 
@@ -104,45 +103,48 @@ final class WriteCache {
 
     /** The place for a record of {@code size} bytes; −1 if there is no room. */
     private long place(int size) {
-        if (size > chunk.capacity() - chunkAt) {
+        if (size > rest) {
             if (size > pool.chunkBytes()) {
                 return placeAcross(size);
             }
             if (!pool.hasRoom(size)) {
                 return -1;
             }
-            nextChunk();
-            chunks.add(chunk);
+            chunks.add(nextChunk());
         }
-        chunkAt += size;
-        return (long) (chunks.size() - 1) << 32 | (chunkAt - size);
+        int at = pool.chunkBytes() - rest;
+        rest -= size;
+        return (long) (chunks.size() - 1) << 32 | at;
     }
 
     /** The same in the rest of the last chunk and in further ones. */
     private long placeAcross(int size) {
-        int rest = chunk.capacity() - chunkAt;
         if (!pool.hasRoom(size - rest)) {
             return -1;
         }
         List<ByteBuf> parts = new ArrayList<>();
         if (rest > 0) {
-            parts.add(chunk.slice(chunkAt, rest));
+            parts.add(lastChunk().slice(pool.chunkBytes() - rest, rest));
         }
-        for (int missing = size - rest; missing > 0; missing -= chunkAt) {
-            nextChunk();
-            chunkAt = Math.min(missing, chunk.capacity());
-            parts.add(chunk.slice(0, chunkAt));
+        for (int missing = size - rest; missing > 0; missing -= pool.chunkBytes()) {
+            int part = Math.min(missing, pool.chunkBytes());
+            parts.add(nextChunk().slice(0, part));
+            rest -= part;
         }
         chunks.add(Unpooled.wrappedBuffer(parts.size(), parts.toArray(ByteBuf[]::new)));
-        chunks.add(chunk);
+        chunks.add(lastChunk());
         return (long) (chunks.size() - 2) << 32;
     }
 
-    private void nextChunk() {
-        chunk = pool.take();
-        chunkAt = 0;
-        taken.add(chunk);
-        bytes += chunk.capacity();
+    private ByteBuf nextChunk() {
+        taken.add(pool.take());
+        rest = pool.chunkBytes();
+        bytes += rest;
+        return lastChunk();
+    }
+
+    private ByteBuf lastChunk() {
+        return taken.get(taken.size() - 1);
     }
 
     /** Adds news of a ledger. */
