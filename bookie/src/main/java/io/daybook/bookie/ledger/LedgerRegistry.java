@@ -5,7 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
 import java.security.MessageDigest;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -21,7 +21,7 @@ public final class LedgerRegistry {
     private final int residentMax;
 
     // Chained, so that ids that follow each other lie side by side and yet one is removed without moving the others.
-    private final Map<Long, HostedLedger> ledgers = new HashMap<>();
+    private final Map<Long, HostedLedger> ledgers = new LinkedHashMap<>();
     private final LongPolls polls;
     private final ExplicitLac.Queue explicitLacs;
     private final Adds adds;
