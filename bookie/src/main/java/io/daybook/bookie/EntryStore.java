@@ -55,7 +55,7 @@ public interface EntryStore {
 
     /** As above, but only those from {@code first} to {@code last}. */
     default Promise<long @Nullable []> entries(long ledgerId, long first, long last, Loop owner) {
-        return (Promise<long @Nullable []>) entries(ledgerId, owner)
+        return entries(ledgerId, owner)
                 .thenApply(all -> all == null
                         ? null
                         : Arrays.stream(all)

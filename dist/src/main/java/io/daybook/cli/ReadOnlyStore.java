@@ -46,7 +46,7 @@ record ReadOnlyStore(MetaStore store) implements MetaStore {
 
     @Override
     public Promise<Void> ensure(String path, Loop loop) {
-        return (Promise<Void>) store.getLinearizable(path, loop)
+        return store.getLinearizable(path, loop)
                 .thenCompose(
                         node -> node == null ? ReadOnlyStore.<Void>refuse(path, loop) : loop.<Void>completed(null));
     }

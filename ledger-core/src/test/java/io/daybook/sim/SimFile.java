@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import org.jspecify.annotations.Nullable;
 
 /** An open file of a {@link SimDisk}; owns the bytes of writes that are under way. */
 final class SimFile implements DiskFile {
@@ -19,7 +18,7 @@ final class SimFile implements DiskFile {
     private final Access access;
     private final SimLoop owner;
     private final SimLife life;
-    private final ArrayDeque<Operation> operations = new ArrayDeque<>(); // the first is under way
+    private final ArrayDeque<Operation<?>> operations = new ArrayDeque<>(); // the first is under way
     private boolean closed;
 
     SimFile(SimDisk disk, Path path, SimInode inode, Access access, SimLoop owner, SimLife life) {
@@ -119,7 +118,7 @@ final class SimFile implements DiskFile {
 
     /** The process died: the system may have done some of what was asked. */
     void abandon() {
-        for (Operation operation : operations) {
+        for (Operation<?> operation : operations) {
             if (!operation.changes || disk.random().flip()) {
                 break;
             }
@@ -157,7 +156,7 @@ final class SimFile implements DiskFile {
                 first,
                 second);
         Promise<T> promise = owner.promise();
-        Operation operation = new Operation(what, nanos, first, second, changes, promise, action);
+        Operation<T> operation = new Operation<>(what, nanos, first, second, changes, promise, action);
         if (!life.alive()) {
             return promise; // the process is gone, and so is who would hear of it
         }
@@ -168,16 +167,16 @@ final class SimFile implements DiskFile {
         return promise;
     }
 
-    private final class Operation extends SimEvent {
+    private final class Operation<T> extends SimEvent {
         private final String what;
         private final long nanos;
         private final long first;
         private final long second;
         private final boolean changes;
-        private final Promise<?> promise;
-        private final SimDisk.Action<?> action;
+        private final Promise<T> promise;
+        private final SimDisk.Action<T> action;
 
-        <T> Operation(
+        Operation(
                 String what,
                 long nanos,
                 long first,
@@ -198,8 +197,8 @@ final class SimFile implements DiskFile {
         void fire() {
             disk.world().note(disk.node(), what, first, second);
             operations.poll();
-            complete(promise, closed ? SimFile::isClosed : action);
-            Operation next = operations.peek();
+            answer(owner, promise, closed ? SimFile::isClosed : action);
+            Operation<?> next = operations.peek();
             if (next != null) {
                 disk.world().add(next, next.nanos);
             }
@@ -212,14 +211,9 @@ final class SimFile implements DiskFile {
                 disk.world().note(disk.node(), "failed unheard", first, second);
             }
         }
-
-        @SuppressWarnings("unchecked") // the constructor took both with one type
-        private <T> void complete(Promise<?> promise, SimDisk.Action<?> action) {
-            answer(owner, (Promise<T>) promise, (SimDisk.Action<T>) action);
-        }
     }
 
-    private static @Nullable Object isClosed() throws IOException {
+    private static <T> T isClosed() throws IOException {
         throw new ClosedChannelException();
     }
 }

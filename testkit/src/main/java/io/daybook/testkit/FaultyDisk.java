@@ -13,14 +13,12 @@ record FaultyDisk(Disk real, Faults faults) implements Disk {
 
     @Override
     public Promise<DiskFile> create(Path file, Access access, Loop owner) {
-        return (Promise<DiskFile>)
-                real.create(file, access, owner).<DiskFile>thenApply(opened -> new SlowFile(opened, owner, faults));
+        return real.create(file, access, owner).<DiskFile>thenApply(opened -> new SlowFile(opened, owner, faults));
     }
 
     @Override
     public Promise<DiskFile> open(Path file, Access access, Loop owner) {
-        return (Promise<DiskFile>)
-                real.open(file, access, owner).<DiskFile>thenApply(opened -> new SlowFile(opened, owner, faults));
+        return real.open(file, access, owner).<DiskFile>thenApply(opened -> new SlowFile(opened, owner, faults));
     }
 
     @Override
@@ -50,8 +48,7 @@ record FaultyDisk(Disk real, Faults faults) implements Disk {
 
     @Override
     public Promise<Space> space(Path directory, Loop caller) {
-        return (Promise<Space>)
-                real.space(directory, caller).thenApply(space -> faults.isFull() ? new Space(space.total(), 0) : space);
+        return real.space(directory, caller).thenApply(space -> faults.isFull() ? new Space(space.total(), 0) : space);
     }
 
     /** A file whose reads and syncs are told of later than they are done. */

@@ -77,7 +77,7 @@ public final class ClusterApi implements HttpService, AutoCloseable {
                 new LedgersByBookie(new LedgerMetadataStore(store, cluster, new SecureEntropy()), loop), loop);
         this.feed = new EventFeed(this::parts, loop);
         for (String part : List.of("overview", "bookies", "repair", "operations")) {
-            paths.put(part, context -> onLoop(() -> (Promise<HttpResponse>) parts().thenApply(all -> json(all, part))));
+            paths.put(part, context -> onLoop(() -> parts().thenApply(all -> json(all, part))));
         }
         paths.put("ledgers", this::ledgers);
         paths.put(LEDGER, this::ledger);
@@ -121,7 +121,7 @@ public final class ClusterApi implements HttpService, AutoCloseable {
 
     /** All that events tell, as JSON by the name of the path that answers the same. Bytes that stand for the same text are the same array. */
     private Promise<SortedMap<String, byte[]>> parts() {
-        return (Promise<SortedMap<String, byte[]>>) view.state().thenApply(state -> {
+        return view.state().thenApply(state -> {
             if (state != shown) {
                 shown = state;
                 parts = made(state);
@@ -182,7 +182,7 @@ public final class ClusterApi implements HttpService, AutoCloseable {
     private HttpResponse ledgers(ServiceRequestContext context) {
         long before = number(context, "before", Long.MAX_VALUE, Long.MAX_VALUE);
         int limit = (int) number(context, "limit", LEDGERS_DEFAULT, LEDGERS_MAX);
-        return onLoop(() -> (Promise<HttpResponse>) ledgers.page(before, limit).thenApply(JsonAnswer::of));
+        return onLoop(() -> ledgers.page(before, limit).thenApply(JsonAnswer::of));
     }
 
     private HttpResponse ledger(ServiceRequestContext context) {
@@ -193,7 +193,7 @@ public final class ClusterApi implements HttpService, AutoCloseable {
         } catch (IllegalArgumentException none) {
             return Problem.of(HttpStatus.BAD_REQUEST, "'%s' is no ledger; their ids are whole numbers".formatted(word));
         }
-        return onLoop(() -> (Promise<HttpResponse>) ledgers.ledger(id)
+        return onLoop(() -> ledgers.ledger(id)
                 .thenApply(found -> found == null
                         ? Problem.of(
                                 HttpStatus.NOT_FOUND, "there is no ledger %s; it may have been deleted".formatted(id))

@@ -28,7 +28,7 @@ record ClusterRecords(
 
     /** Reads everything; only from {@code loop}. */
     static Promise<ClusterRecords> read(MetaStore store, ClusterLayout cluster, BookieRegistry registry, Loop loop) {
-        return (Promise<ClusterRecords>) registry.all(loop)
+        return registry.all(loop)
                 .thenCompose(known -> addresses(known, store, cluster, registry, loop)
                         .thenCompose(last -> Repairs.read(store, cluster, loop)
                                 .thenCompose(repairs -> BookieOperation.read(store, cluster, loop)

@@ -37,7 +37,7 @@ final class LedgerPages {
 
     /** At most {@code limit} ledgers with ids below {@code before}, descending. */
     Promise<Map<String, Object>> page(long before, int limit) {
-        return (Promise<Map<String, Object>>) ids.get().thenCompose(all -> {
+        return ids.get().thenCompose(all -> {
             int found = Arrays.binarySearch(all, before);
             int end = found < 0 ? -found - 1 : found;
             int start = Math.max(0, end - limit);
@@ -59,7 +59,7 @@ final class LedgerPages {
 
     /** A line of the list; empty if the ledger was deleted since it was listed. */
     private Promise<Map<String, Object>> row(LedgerId id) {
-        return (Promise<Map<String, Object>>) ledgers.read(id, loop).<Map<String, Object>>handle((found, failure) -> {
+        return ledgers.read(id, loop).<Map<String, Object>>handle((found, failure) -> {
             if (failure != null) {
                 if (Futures.cause(failure).getCause() instanceof MalformedMetadataException) {
                     return Map.of("ledger", id.value(), "state", "UNREADABLE");
@@ -77,7 +77,7 @@ final class LedgerPages {
 
     /** The record of one ledger without its password, and which copies are missing; null if there is no such ledger. */
     Promise<@Nullable Map<String, Object>> ledger(LedgerId id) {
-        return (Promise<@Nullable Map<String, Object>>) ledgers.read(id, loop)
+        return ledgers.read(id, loop)
                 .thenCompose(found -> found == null
                         ? loop.<@Nullable Map<String, Object>>completed(null)
                         : ledgers.hints()

@@ -2,13 +2,13 @@ package io.daybook.admin.cluster;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.LedgersByBookie;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +46,7 @@ final class LedgersLeft {
 
     private void count(List<BookieId> bookies) {
         counting = true;
-        CompletionStage<Boolean> counted = ledgers.refresh((ledger, record) -> loop.completed(true));
+        Promise<Boolean> counted = ledgers.refresh((ledger, record) -> loop.completed(true));
         List<Runnable> results = new ArrayList<>();
         for (BookieId bookie : bookies) {
             int[] count = {0};
@@ -60,7 +60,7 @@ final class LedgersLeft {
             results.add(() -> left.computeIfAbsent(bookie.value(), first -> new Countdown())
                     .at(count[0], loop.clock().millis()));
         }
-        Futures.whenDone(counted.toCompletableFuture(), loop, (all, failure) -> {
+        Futures.whenDone(counted, loop, (all, failure) -> {
             counting = false;
             countedNanos = loop.clock().nanos();
             if (failure == null) {

@@ -14,7 +14,7 @@ final class Readings {
     static <T extends @Nullable Object> Promise<List<T>> all(List<Promise<T>> readings, Loop loop) {
         Promise<List<T>> all = loop.completed(new ArrayList<>());
         for (Promise<T> each : readings) {
-            all = (Promise<List<T>>) all.thenCompose(before -> each.thenApply(read -> {
+            all = all.thenCompose(before -> each.thenApply(read -> {
                 before.add(read);
                 return before;
             }));

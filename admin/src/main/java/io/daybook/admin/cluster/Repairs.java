@@ -29,7 +29,7 @@ record Repairs(boolean on, @Nullable BookieId auditor, int ledgers, List<RepairM
     /** Reads it; only from {@code loop}. */
     static Promise<Repairs> read(MetaStore store, ClusterLayout cluster, Loop loop) {
         RepairMarks marks = new RepairMarks(store, cluster);
-        return (Promise<Repairs>) new RepairSwitch(store, cluster)
+        return new RepairSwitch(store, cluster)
                 .on(loop)
                 .thenCompose(on -> AuditorElection.auditor(store, cluster, loop)
                         .thenCompose(auditor -> marks.list(loop)

@@ -57,7 +57,7 @@ public final class DurableFiles {
 
     /** Writes {@code content} to {@code unfinished}, which must not exist, and gives that the name {@code file}, whatever had it. A failure leaves no unfinished file. */
     public Promise<Void> replace(Path file, Path unfinished, ByteBuf content) {
-        return (Promise<Void>) with(
+        return with(
                         disk.create(unfinished, Disk.Access.READ_WRITE, loop),
                         open -> open.write(0, content).thenCompose(written -> open.sync()))
                 .handle((synced, failure) -> failure == null
@@ -74,7 +74,7 @@ public final class DurableFiles {
     /** Works on the file that {@code opening} brings, and closes it, whatever comes of the work. */
     public static <T extends @Nullable Object> Promise<T> with(
             Promise<DiskFile> opening, Function<DiskFile, ? extends CompletionStage<T>> work) {
-        return (Promise<T>) opening.thenCompose(file -> {
+        return opening.thenCompose(file -> {
             CompletionStage<T> done = work.apply(file);
             return done.handle((value, failure) -> file.close().thenCompose(closed -> done))
                     .thenCompose(same -> same);

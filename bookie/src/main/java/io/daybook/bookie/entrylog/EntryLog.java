@@ -111,7 +111,7 @@ public final class EntryLog {
         Promise<Long> least = loop.promise();
         least.complete(Long.MAX_VALUE);
         for (Path directory : directories.writable()) {
-            least = (Promise<Long>) least.thenCompose(
+            least = least.thenCompose(
                     before -> disk.space(directory, loop).thenApply(space -> Math.min(before, space.usable())));
         }
         return least;
@@ -187,7 +187,7 @@ public final class EntryLog {
 
     /** Whether the beginning of a file can be read, past the page cache, which may outlive the disk; known once there is a descriptor for it. Completes on the flush loop. */
     public Promise<Boolean> isReadable(long number) {
-        return (Promise<Boolean>) DurableFiles.with(disk.open(path(number), Disk.Access.READ_DIRECT, loop), file -> {
+        return DurableFiles.with(disk.open(path(number), Disk.Access.READ_DIRECT, loop), file -> {
                     int length = Math.max(file.alignment(), EntryLogFormat.BLOCK_HEADER_BYTES);
                     return file.read(
                             0, length, new AlignedBuffer(length).bytes().clear());

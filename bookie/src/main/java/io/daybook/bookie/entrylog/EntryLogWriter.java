@@ -61,8 +61,7 @@ public final class EntryLogWriter {
 
     /** Makes the file; it must not exist. The buffer belongs to the writer until it is closed. */
     public static Promise<EntryLogWriter> create(Disk disk, Path path, long number, AlignedBuffer buffer, Loop loop) {
-        return (Promise<EntryLogWriter>)
-                disk.create(path, Disk.Access.DIRECT, loop).thenApply(file -> new EntryLogWriter(file, number, buffer));
+        return disk.create(path, Disk.Access.DIRECT, loop).thenApply(file -> new EntryLogWriter(file, number, buffer));
     }
 
     public long number() {

@@ -45,13 +45,13 @@ final class AbsenceScan {
 
     /** Scans once; fails, with nothing concluded, if a list is not complete. */
     Promise<Void> run() {
-        return (Promise<Void>) local(-1, new ArrayList<>())
+        return local(-1, new ArrayList<>())
                 .thenCompose(here -> records.list(loop).thenApply(listed -> compare(here, listed)))
                 .thenCompose(gone -> confirm(gone, 0));
     }
 
     private Promise<long[]> local(long after, List<long[]> pages) {
-        return (Promise<long[]>) store.ledgers(after, PAGE, loop).thenCompose(page -> {
+        return store.ledgers(after, PAGE, loop).thenCompose(page -> {
             pages.add(page);
             return page.length == PAGE
                     ? local(page[PAGE - 1], pages)
@@ -86,7 +86,7 @@ final class AbsenceScan {
             return loop.completed(null);
         }
         long id = gone[from];
-        return (Promise<Void>) records.readLinearizable(new LedgerId(id), loop)
+        return records.readLinearizable(new LedgerId(id), loop)
                 .thenCompose(record -> record != null ? loop.<Void>completed(null) : delete(id))
                 .thenCompose(done -> confirm(gone, from + 1));
     }

@@ -173,7 +173,7 @@ public final class GarbageCollection {
         long begun = loop.clock().nanos();
         boolean shortOfRoom = hurried;
         Promise<Void> heard = sweptJustNow() ? loop.completed(null) : sweep();
-        Futures.whenDone(heard.thenCompose(all -> scan()).toCompletableFuture(), loop, (done, unlisted) -> {
+        Futures.whenDone(heard.thenCompose(all -> scan()), loop, (done, unlisted) -> {
             if (unlisted != null) {
                 LOG.info("deleted ledgers could not be looked for, trying again later: {}", unlisted.getMessage());
             }

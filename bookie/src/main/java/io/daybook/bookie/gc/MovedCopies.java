@@ -155,18 +155,17 @@ public final class MovedCopies {
             }
             roundNanos = now + confirmation.toNanos();
         }
-        return (Promise<?>)
-                store.ledgers(over ? -1 : page[PAGE - 1], PAGE, loop).thenAccept(next -> {
-                    page = next;
-                    at = 0;
-                });
+        return store.ledgers(over ? -1 : page[PAGE - 1], PAGE, loop).thenAccept(next -> {
+            page = next;
+            at = 0;
+        });
     }
 
     private Promise<?> look(long id) {
         if (leaving.containsKey(id)) { // to mark it again would hide that entries were restored since
             return loop.completed(null);
         }
-        return (Promise<?>) records.read(new LedgerId(id), loop).thenAccept(record -> {
+        return records.read(new LedgerId(id), loop).thenAccept(record -> {
             if (isElsewhere(record) && leaving.size() < LEAVING_MAX) {
                 ledgers.markLeaving(id);
                 leaving.put(id, loop.clock().nanos());
@@ -183,7 +182,7 @@ public final class MovedCopies {
 
     private Promise<?> drop(long id) {
         LedgerId ledger = new LedgerId(id);
-        return (Promise<?>) locks.take(ledger, loop)
+        return locks.take(ledger, loop)
                 .thenCompose(lock -> lock == null
                         ? loop.<Void>completed(null) // it is being repaired
                         : dropLocked(ledger)
@@ -192,7 +191,7 @@ public final class MovedCopies {
     }
 
     private Promise<Void> dropLocked(LedgerId ledger) {
-        return (Promise<Void>) marks.read(ledger, loop)
+        return marks.read(ledger, loop)
                 .thenCompose(mark -> records.readLinearizable(ledger, loop)
                         .thenCompose(record ->
                                 mark == null && isElsewhere(record) ? forget(ledger) : loop.<Void>completed(null)));

@@ -201,7 +201,7 @@ final class JournalDirectory {
         Promise<Ready> promise = caller.promise();
         pressed = false;
         loop.execute(() -> promise.follow(prepareNext(nanos)));
-        return (Promise<JournalFile>) promise.thenCompose(ready -> open(ready, caller));
+        return promise.thenCompose(ready -> open(ready, caller));
     }
 
     private CompletableFuture<JournalFile> open(Ready ready, Loop owner) {

@@ -32,7 +32,7 @@ public interface LedgerLookup {
 
     /** Asks {@code ledgers} on behalf of the bookie {@code self}. Safe from any loop. */
     static LedgerLookup in(LedgerMetadataStore ledgers, BookieId self) {
-        return (ledgerId, owner) -> (Promise<@Nullable Facts>) ledgers.readLinearizable(new LedgerId(ledgerId), owner)
+        return (ledgerId, owner) -> ledgers.readLinearizable(new LedgerId(ledgerId), owner)
                 .thenApply(record -> record == null ? null : Facts.of(record.value(), self));
     }
 

@@ -141,16 +141,15 @@ public final class SuspectReview {
     }
 
     private Promise<Boolean> isWhole(long id) {
-        return (Promise<Boolean>) records.readLinearizable(new LedgerId(id), loop)
-                .thenCompose(record -> {
-                    if (record == null || !record.value().closed()) {
-                        return loop.completed(false);
-                    }
-                    Promise<Boolean> whole = loop.promise();
-                    Loop owner = owners.of(id);
-                    owner.execute(() -> read(id, record.value(), 0, owner, whole));
-                    return whole;
-                });
+        return records.readLinearizable(new LedgerId(id), loop).thenCompose(record -> {
+            if (record == null || !record.value().closed()) {
+                return loop.completed(false);
+            }
+            Promise<Boolean> whole = loop.promise();
+            Loop owner = owners.of(id);
+            owner.execute(() -> read(id, record.value(), 0, owner, whole));
+            return whole;
+        });
     }
 
     /** Reads what should be here from entry {@code from} on; on the loop that owns the ledger. */

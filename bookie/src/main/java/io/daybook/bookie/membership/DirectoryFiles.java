@@ -108,11 +108,10 @@ final class DirectoryFiles {
         List<Found> found = new ArrayList<>();
         Promise<List<Found>> looked = loop.completed(found);
         for (DirectoryFiles files : all) {
-            looked = (Promise<List<Found>>)
-                    looked.thenCompose(before -> files.look()).thenApply(seen -> {
-                        found.add(seen);
-                        return found;
-                    });
+            looked = looked.thenCompose(before -> files.look()).thenApply(seen -> {
+                found.add(seen);
+                return found;
+            });
         }
         return looked;
     }
@@ -122,7 +121,7 @@ final class DirectoryFiles {
         Path cookie = Layout.cookie(directory);
         Path identity = Layout.identity(directory);
         Path current = parent(cookie);
-        return (Promise<Found>) disk.list(directory, loop)
+        return disk.list(directory, loop)
                 .thenCompose(names -> disk.list(current, loop)
                         .thenCompose(files -> read(cookie, files)
                                 .thenCompose(version -> read(identity, files)
@@ -131,30 +130,30 @@ final class DirectoryFiles {
 
     /** Writes both files and makes them durable, over what is there. */
     Promise<Void> write(byte[] cookie, byte[] identity) {
-        return (Promise<Void>) make().thenCompose(made -> rewrite(cookie, identity));
+        return make().thenCompose(made -> rewrite(cookie, identity));
     }
 
     /** Writes the name of the bookie that is to be made here, and nothing else. */
     Promise<Void> reserve(byte[] identity) {
-        return (Promise<Void>) make().thenCompose(made -> replace(Layout.identity(directory), identity));
+        return make().thenCompose(made -> replace(Layout.identity(directory), identity));
     }
 
     private Promise<Void> make() {
         Path above = directory.toAbsolutePath().getParent();
-        return (Promise<Void>) disk.createDirectories(parent(Layout.cookie(directory)), loop)
+        return disk.createDirectories(parent(Layout.cookie(directory)), loop)
                 .thenCompose(made -> above == null ? loop.completed(null) : disk.syncDirectory(above, loop))
                 .thenCompose(synced -> disk.syncDirectory(directory, loop));
     }
 
     /** The same where they are already; makes no directory, so that it fails on the empty one that an unmounted disk leaves. */
     Promise<Void> rewrite(byte[] cookie, byte[] identity) {
-        return (Promise<Void>) replace(Layout.identity(directory), identity)
+        return replace(Layout.identity(directory), identity)
                 .thenCompose(written -> replace(Layout.cookie(directory), cookie));
     }
 
     private Promise<Void> replace(Path file, byte[] content) {
         Path unfinished = Layout.unfinished(file);
-        return (Promise<Void>) disk.list(parent(file), loop)
+        return disk.list(parent(file), loop)
                 .thenCompose(files ->
                         files.contains(last(unfinished)) ? disk.delete(unfinished, loop) : loop.completed(null))
                 .thenCompose(deleted ->
@@ -175,7 +174,7 @@ final class DirectoryFiles {
                     new IOException("%s holds %d bytes, more than such a file ever has".formatted(file.path(), size)));
         }
         ByteBuf buffer = Unpooled.buffer((int) size);
-        return (Promise<byte[]>) file.read(0, (int) size, buffer).thenApply(count -> {
+        return file.read(0, (int) size, buffer).thenApply(count -> {
             byte[] bytes = new byte[count];
             buffer.readBytes(bytes);
             return bytes;

@@ -43,12 +43,12 @@ final class EarlierRegistration {
 
     /** Completes with true once no other session's node is on the lists, false if the process of one lives. */
     Promise<Boolean> remove() {
-        return (Promise<Boolean>) remove(false).thenCompose(removed -> removed ? remove(true) : loop.completed(false));
+        return remove(false).thenCompose(removed -> removed ? remove(true) : loop.completed(false));
     }
 
     private Promise<Boolean> remove(boolean readOnly) {
         String path = registry.path(bookie, readOnly);
-        return (Promise<Boolean>) store.getLinearizable(path, loop).thenCompose(node -> {
+        return store.getLinearizable(path, loop).thenCompose(node -> {
             if (node == null || node.ephemeralOwner() == store.sessionId()) {
                 return loop.completed(true);
             }
@@ -66,7 +66,7 @@ final class EarlierRegistration {
         TreeMap<String, String> properties = new TreeMap<>(found.properties());
         properties.put(ASKED, boot);
         byte[] question = new BookieServiceInfo(found.endpoints(), properties).encode();
-        return (Promise<Boolean>) writes.cas(path, question, version, loop).thenCompose(outcome -> {
+        return writes.cas(path, question, version, loop).thenCompose(outcome -> {
             if (!(outcome instanceof WriteOutcome.Applied asked)) {
                 return loop.completed(outcome instanceof WriteOutcome.Gone);
             }
@@ -77,8 +77,7 @@ final class EarlierRegistration {
     }
 
     private Promise<Boolean> delete(String path, int version) {
-        return (Promise<Boolean>)
-                writes.delete(path, version, loop).thenApply(outcome -> !(outcome instanceof WriteOutcome.Conflict));
+        return writes.delete(path, version, loop).thenApply(outcome -> !(outcome instanceof WriteOutcome.Conflict));
     }
 
     private @Nullable BookieServiceInfo read(Node node) {

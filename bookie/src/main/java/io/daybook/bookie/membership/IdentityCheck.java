@@ -80,7 +80,7 @@ final class IdentityCheck {
 
     Promise<Identity> run() {
         Promise<Boolean> begun = loop.promise(); // completed last, so that all steps run on the loop
-        Promise<Identity> result = (Promise<Identity>) begun.thenCompose(yes -> look())
+        Promise<Identity> result = begun.thenCompose(yes -> look())
                 .thenCompose(looked -> nodes.read())
                 .thenCompose(known -> {
                     stored = known;
@@ -96,7 +96,7 @@ final class IdentityCheck {
             return loop.completed(null);
         }
         String revision = known.identity().value().revision();
-        return (Promise<Void>) orders.read(bookie, loop)
+        return orders.read(bookie, loop)
                 .exceptionally(failure -> {
                     if (!(Futures.cause(failure) instanceof MalformedMetadataException)) {
                         throw new CompletionException(Futures.cause(failure));
@@ -108,7 +108,7 @@ final class IdentityCheck {
     }
 
     private Promise<List<Found>> look() {
-        return (Promise<List<Found>>) DirectoryFiles.look(directories, loop).thenApply(seen -> found = seen);
+        return DirectoryFiles.look(directories, loop).thenApply(seen -> found = seen);
     }
 
     private Promise<Identity> judge(Known known) {
@@ -119,7 +119,7 @@ final class IdentityCheck {
             for (Found seen : found) {
                 checkUnowned(seen);
             }
-            return (Promise<Identity>) nodes.create(cookie, fresh()).thenCompose(entered -> {
+            return nodes.create(cookie, fresh()).thenCompose(entered -> {
                 if (entered == null) {
                     throw configured ? nodes.taken() : new IdentityLookup.NameTaken(bookie);
                 }
@@ -147,7 +147,7 @@ final class IdentityCheck {
         if (!identity
                 .formatted()) { // an earlier start ended in the middle; new ids exclude whoever else might be at it
             found.forEach(this::checkUnused);
-            return (Promise<Identity>) nodes.replace(known, cookie, fresh()).thenCompose(this::format);
+            return nodes.replace(known, cookie, fresh()).thenCompose(this::format);
         }
         boolean loss = false;
         boolean more = false;
@@ -179,7 +179,7 @@ final class IdentityCheck {
     /** Writes the directories of a bookie that stands in the metadata store. */
     private Promise<Identity> format(Known entered) {
         BookieIdentity identity = Objects.requireNonNull(entered.identity()).value();
-        return (Promise<Identity>) writeFrom(0, identity)
+        return writeFrom(0, identity)
                 .thenCompose(written -> look())
                 .thenCompose(looked -> {
                     for (Found seen : found) {
@@ -205,9 +205,8 @@ final class IdentityCheck {
             return loop.completed(null);
         }
         DirectoryFiles files = directories.get(index);
-        return (Promise<Void>)
-                files.write(cookie.encode(), identity.of(files.name()).encode())
-                        .thenCompose(written -> writeFrom(index + 1, identity));
+        return files.write(cookie.encode(), identity.of(files.name()).encode())
+                .thenCompose(written -> writeFrom(index + 1, identity));
     }
 
     /** With new ids, but for the directory in which the name was reserved: by that a start after a crash knows that the name is its own. */

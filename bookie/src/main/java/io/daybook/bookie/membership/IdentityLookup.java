@@ -1,5 +1,6 @@
 package io.daybook.bookie.membership;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -20,7 +21,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,25 +61,16 @@ final class IdentityLookup {
 
     /** As {@link Identity#establish}. */
     Promise<Identity> establish() {
-        return first(() -> attempt(ATTEMPTS_MAX));
+        return Async.on(loop, () -> attempt(ATTEMPTS_MAX));
     }
 
     /** As {@link Identity#find}. */
     Promise<@Nullable BookieId> find() {
-        return first(() -> (Promise<@Nullable BookieId>)
-                DirectoryFiles.look(directories, loop).thenCompose(this::find));
-    }
-
-    /** So that all steps run on the loop. */
-    private <T extends @Nullable Object> Promise<T> first(Supplier<Promise<T>> steps) {
-        Promise<Boolean> begun = loop.promise();
-        Promise<T> result = (Promise<T>) begun.thenCompose(yes -> steps.get());
-        begun.complete(true);
-        return result;
+        return Async.on(loop, () -> DirectoryFiles.look(directories, loop).thenCompose(this::find));
     }
 
     private Promise<Identity> attempt(int attempts) {
-        return (Promise<Identity>) DirectoryFiles.look(directories, loop)
+        return DirectoryFiles.look(directories, loop)
                 .thenCompose(found ->
                         find(found).thenCompose(known -> known == null ? reserve(found) : loop.completed(known)))
                 .thenCompose(name -> new IdentityCheck(name, false, layout, lossAccepted, places).run())
@@ -108,7 +99,7 @@ final class IdentityLookup {
         for (Found seen : found) {
             BookieIdentity reserved = seen.reserved();
             if (reserved != null && Objects.equals(reserved.instanceId(), cluster.instanceId())) {
-                return (Promise<@Nullable BookieId>) new IdentityNodes(reserved.bookie(), places)
+                return new IdentityNodes(reserved.bookie(), places)
                         .read()
                         .thenCompose(known -> isOurs(reserved, known) ? loop.completed(reserved.bookie()) : lastHere());
             }
@@ -127,7 +118,7 @@ final class IdentityLookup {
         HostPort address = places.address();
         return address == null
                 ? loop.completed(null)
-                : (Promise<@Nullable BookieId>) new BookieAddresses(places.store(), cluster)
+                : new BookieAddresses(places.store(), cluster)
                         .at(address, loop)
                         .thenApply(bookies -> bookies.isEmpty() ? null : bookies.get(0));
     }
@@ -136,7 +127,7 @@ final class IdentityLookup {
 
     /** Takes the first name that no bookie has or had. Nothing is written where a directory is in use: that is refused later. */
     private Promise<BookieId> reserve(List<Found> found) {
-        return (Promise<BookieId>) names().thenCompose(taken -> {
+        return names().thenCompose(taken -> {
             int number = 1;
             while (taken.contains(PREFIX + number)) {
                 number++;
@@ -155,7 +146,7 @@ final class IdentityLookup {
 
     /** Of all bookies, also decommissioned ones. */
     private Promise<Set<String>> names() {
-        return (Promise<Set<String>>) new CookieStore(places.store(), cluster)
+        return new CookieStore(places.store(), cluster)
                 .bookies(loop)
                 .thenCompose(known -> places.store()
                         .children(BookieIdentity.root(cluster), loop)

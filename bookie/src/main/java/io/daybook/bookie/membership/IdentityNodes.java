@@ -49,7 +49,7 @@ final class IdentityNodes {
     }
 
     Promise<Known> read() {
-        return (Promise<Known>) cookies.read(bookie, loop)
+        return cookies.read(bookie, loop)
                 .thenCompose(cookie -> store.getLinearizable(path, loop)
                         .thenApply(node -> new Known(
                                 cookie,
@@ -64,7 +64,7 @@ final class IdentityNodes {
         List<Op> nodes = List.of(
                 new Op.Create(cookies.path(bookie), cookie.encode(), Mode.PERSISTENT),
                 new Op.Create(path, data, Mode.PERSISTENT));
-        return (Promise<@Nullable Known>) cookies.prepare(loop)
+        return cookies.prepare(loop)
                 .thenCompose(made -> writes.ensure(root, loop))
                 .thenCompose(made -> write(nodes, data))
                 .thenApply(written ->
@@ -82,7 +82,7 @@ final class IdentityNodes {
                 moved
                         ? new Op.Set(cookies.path(bookie), cookie.encode(), oldCookie.version())
                         : new Op.CheckVersion(cookies.path(bookie), oldCookie.version()));
-        return (Promise<Known>) write(nodes, data).thenApply(written -> {
+        return write(nodes, data).thenApply(written -> {
             if (!written) {
                 throw taken();
             }
@@ -101,8 +101,7 @@ final class IdentityNodes {
 
     /** Completes with false if one of the nodes is not as the operations want it. */
     private Promise<Boolean> write(List<Op> nodes, byte[] identity) {
-        return (Promise<Boolean>) writes.multi(
-                        nodes, path, node -> node != null && Arrays.equals(node.data(), identity), loop)
+        return writes.multi(nodes, path, node -> node != null && Arrays.equals(node.data(), identity), loop)
                 .handle((written, failure) -> {
                     if (failure == null) {
                         return true;

@@ -45,7 +45,7 @@ final class IdentityRaise {
 
     /** Only the directories get the next incarnation: from then on every start finds that there was a loss, until {@link #raise} has ended. */
     Promise<Void> begin() {
-        return (Promise<Void>) look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
+        return look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
             BookieIdentity next = next(known, 1);
             tellLoss(Objects.requireNonNull(known.identity()).value());
             return write(0, next, false);
@@ -73,7 +73,7 @@ final class IdentityRaise {
      * @param renewal the next generation of the same one instead; changes nothing unless all directories are still those that the bookie was using
      */
     Promise<Identity> raise(boolean renewal) {
-        return (Promise<Identity>) look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
+        return look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
             BookieIdentity next = next(known, renewal ? 0 : 1);
             if (renewal) {
                 checkInUse(Objects.requireNonNull(known.identity()).value());
@@ -86,7 +86,7 @@ final class IdentityRaise {
 
     /** Gives further directories their files, and tells the metadata store of them. Nothing was lost: the incarnation stays. */
     Promise<Identity> adopt() {
-        return (Promise<Identity>) look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
+        return look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
             BookieIdentity next = next(known, 0);
             return write(0, next, false)
                     .thenCompose(written -> nodes.replace(known, cookie, next))
@@ -99,7 +99,7 @@ final class IdentityRaise {
             return loop.completed(null);
         }
         DirectoryFiles files = directories.get(index);
-        return (Promise<Void>) files.look().thenCompose(seen -> {
+        return files.look().thenCompose(seen -> {
             BookieIdentity own = read(seen.identity());
             if (own != null) {
                 found.put(files.name(), own);
@@ -153,6 +153,6 @@ final class IdentityRaise {
         byte[] identity = next.of(files.name()).encode();
         Promise<Void> written =
                 renewal ? files.rewrite(cookie.encode(), identity) : files.write(cookie.encode(), identity);
-        return (Promise<Void>) written.thenCompose(done -> write(index + 1, next, renewal));
+        return written.thenCompose(done -> write(index + 1, next, renewal));
     }
 }

@@ -35,7 +35,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -132,11 +131,11 @@ final class Auditor {
         }
         looking = true;
         again = false;
-        CompletionStage<Long> steps = power.on(loop).thenCompose(on -> {
+        Promise<Long> steps = power.on(loop).thenCompose(on -> {
             patrol.allow(on);
             return on ? power.delay(config.lostAfter(), loop).thenCompose(this::audit) : never();
         });
-        Futures.whenDone(steps.toCompletableFuture(), loop, (nextNanos, failure) -> {
+        Futures.whenDone(steps, loop, (nextNanos, failure) -> {
             looking = false;
             if (failure != null && !troubled && !closed) {
                 LOG.warn("the ledgers cannot be audited, trying again: {}", failure.getMessage());
@@ -157,12 +156,12 @@ final class Auditor {
         timer = loop.schedule(Math.min(nanos, LOOK_NANOS), this::look);
     }
 
-    private CompletionStage<Long> never() {
+    private Promise<Long> never() {
         return loop.completed(Long.MAX_VALUE);
     }
 
     /** Completes with when to look again. */
-    private CompletionStage<Long> audit(Versioned<Duration> delay) {
+    private Promise<Long> audit(Versioned<Duration> delay) {
         if (delayVersion < 0 && delay.value().toSeconds() != config.lostAfter().toSeconds()) {
             LOG.warn(
                     "a bookie counts as lost after {}, as the metadata of the cluster say, not after {} as configured here",
@@ -202,11 +201,11 @@ final class Auditor {
         });
     }
 
-    private CompletionStage<Boolean> taken() {
+    private Promise<Boolean> taken() {
         return loop.completed(true);
     }
 
-    private CompletionStage<Boolean> readRecords() {
+    private Promise<Boolean> readRecords() {
         long now = loop.clock().nanos();
         if (read && now - readAllNanos >= READ_ALL_NANOS) {
             ledgers.forget();
@@ -219,7 +218,7 @@ final class Auditor {
         return now - refreshedNanos >= REFRESH_NANOS ? refresh() : taken();
     }
 
-    private CompletionStage<Boolean> refresh() {
+    private Promise<Boolean> refresh() {
         return ledgers.refresh(this::onRecord).thenApply(done -> {
             refreshedNanos = loop.clock().nanos();
             read = true;
@@ -227,13 +226,13 @@ final class Auditor {
         });
     }
 
-    private CompletionStage<Boolean> onRecord(LedgerId ledger, LedgerMetadata record) {
+    private Promise<Boolean> onRecord(LedgerId ledger, LedgerMetadata record) {
         patrol.add(ledger, record);
         return checkSpread(ledger, record);
     }
 
     /** Marks a ledger whose copies could stand in more zones or racks, if that is wanted. */
-    private CompletionStage<Boolean> checkSpread(LedgerId ledger, LedgerMetadata record) {
+    private Promise<Boolean> checkSpread(LedgerId ledger, LedgerMetadata record) {
         Set<BookieId> crowded = new TreeSet<>();
         if (config.spread() && record.closed()) {
             for (Fragment fragment : record.fragments()) {
@@ -294,7 +293,7 @@ final class Auditor {
     }
 
     /** A bookie under maintenance is expected back: it does not count as lost before the time that its operator named. */
-    private CompletionStage<Boolean> excuse(BookieId bookie, List<BookieId> overdue, long[] next) {
+    private Promise<Boolean> excuse(BookieId bookie, List<BookieId> overdue, long[] next) {
         return orders.read(bookie, loop)
                 .exceptionallyCompose(failure -> {
                     if (!(Futures.cause(failure) instanceof MalformedMetadataException)) {
@@ -316,7 +315,7 @@ final class Auditor {
 
     // ---- marks
 
-    private CompletionStage<Boolean> mark(BookieId bookie, RepairReason reason) {
+    private Promise<Boolean> mark(BookieId bookie, RepairReason reason) {
         int[] count = {0, 0};
         return ledgers.of(
                         bookie,
@@ -366,7 +365,7 @@ final class Auditor {
     }
 
     /** @param whole whether it has what it had; if that is not known, whoever repairs its ledgers asks it */
-    private CompletionStage<Boolean> takeBack(BookieId bookie, boolean whole) {
+    private Promise<Boolean> takeBack(BookieId bookie, boolean whole) {
         marked.remove(bookie);
         if (!whole) {
             return taken();
@@ -375,7 +374,7 @@ final class Auditor {
         return withdraw(bookie);
     }
 
-    private CompletionStage<Boolean> withdraw(BookieId bookie) {
+    private Promise<Boolean> withdraw(BookieId bookie) {
         return marks.list(loop)
                 .thenCompose(all -> forEach(
                         all,
@@ -387,7 +386,7 @@ final class Auditor {
     // ---- hints
 
     /** Marks a ledger of which it was noted that copies are missing, once its fragment is sealed (R45). */
-    private CompletionStage<Boolean> workOff(LedgerId ledger) {
+    private Promise<Boolean> workOff(LedgerId ledger) {
         return hints.read(ledger, loop)
                 .thenCompose(noted -> records.read(ledger, loop).thenCompose(found -> {
                     if (found == null) {
@@ -396,7 +395,7 @@ final class Auditor {
                     List<RepairHint> moot = new ArrayList<>();
                     Set<BookieId> lacking = new TreeSet<>();
                     noted.forEach(hint -> sort(hint, found.value(), moot, lacking));
-                    CompletionStage<?> forgotten = moot.isEmpty() ? taken() : hints.forget(ledger, moot, loop);
+                    Promise<?> forgotten = moot.isEmpty() ? taken() : hints.forget(ledger, moot, loop);
                     return forgotten
                             .thenCompose(done -> lacking.isEmpty()
                                     ? loop.<Void>completed(null)
@@ -428,15 +427,15 @@ final class Auditor {
     }
 
     /** One after the other. */
-    private <T> CompletionStage<Boolean> forEach(List<T> all, Function<T, CompletionStage<Boolean>> step) {
+    private <T> Promise<Boolean> forEach(List<T> all, Function<T, Promise<Boolean>> step) {
         return forEach(all, 1, () -> true, step);
     }
 
     /** Some at a time, as long as {@code wanted}. */
-    private <T> CompletionStage<Boolean> forEach(
-            List<T> all, int atOnce, BooleanSupplier wanted, Function<T, CompletionStage<Boolean>> step) {
+    private <T> Promise<Boolean> forEach(
+            List<T> all, int atOnce, BooleanSupplier wanted, Function<T, Promise<Boolean>> step) {
         Iterator<T> left = all.iterator();
-        CompletionStage<Boolean> done = taken();
+        Promise<Boolean> done = taken();
         for (int i = 0; i < atOnce; i++) {
             Promise<Boolean> series = loop.promise();
             next(left, wanted, step, series);
@@ -446,15 +445,12 @@ final class Auditor {
     }
 
     private <T> void next(
-            Iterator<T> left,
-            BooleanSupplier wanted,
-            Function<T, CompletionStage<Boolean>> step,
-            Promise<Boolean> done) {
+            Iterator<T> left, BooleanSupplier wanted, Function<T, Promise<Boolean>> step, Promise<Boolean> done) {
         if (closed || !left.hasNext() || !wanted.getAsBoolean()) {
             done.complete(true);
             return;
         }
-        Futures.whenDone(step.apply(left.next()).toCompletableFuture(), loop, (stepped, failure) -> {
+        Futures.whenDone(step.apply(left.next()), loop, (stepped, failure) -> {
             if (failure != null) {
                 done.completeExceptionally(failure);
             } else {

@@ -107,7 +107,7 @@ public final class CopyAudit {
     }
 
     private Promise<@Nullable Look> ask(LedgerId ledger, @Nullable BookieId without, boolean partsOnly) {
-        return (Promise<@Nullable Look>) home.metadata().read(ledger, loop).thenCompose(record -> {
+        return home.metadata().read(ledger, loop).thenCompose(record -> {
             Promise<@Nullable Look> looked = loop.promise();
             if (record == null) {
                 looked.complete(null); // deleted

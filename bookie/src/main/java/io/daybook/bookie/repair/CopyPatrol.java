@@ -2,6 +2,7 @@ package io.daybook.bookie.repair;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.client.RepairAccess;
@@ -9,7 +10,6 @@ import io.daybook.ledger.metadata.DamagedEntries;
 import io.daybook.ledger.metadata.LedgerSet;
 import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.RepairReason;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +74,7 @@ final class CopyPatrol {
         active = true;
         LedgerId ledger = new LedgerId(waiting.first());
         waiting.remove(ledger.value());
-        CompletionStage<Boolean> look = audit.of(ledger, true).thenCompose(found -> {
+        Promise<Boolean> look = audit.of(ledger, true).thenCompose(found -> {
             if (found == null || found.missing().isEmpty()) {
                 return loop.completed(found == null || found.whole());
             }
@@ -87,7 +87,7 @@ final class CopyPatrol {
                             loop)
                     .thenApply(marked -> false);
         });
-        Futures.whenDone(look.toCompletableFuture(), loop, (isWhole, failure) -> {
+        Futures.whenDone(look, loop, (isWhole, failure) -> {
             if (failure != null) { // it is looked at again when its record is read again
                 LOG.debug("ledger={} its copies cannot be looked for now: {}", ledger, failure.getMessage());
             } else if (Boolean.TRUE.equals(isWhole)) {

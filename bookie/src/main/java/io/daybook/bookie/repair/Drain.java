@@ -100,7 +100,7 @@ public final class Drain {
     /** How many of the ledgers marked so far have been moved; for whoever waits for a long {@link #step}. */
     public Promise<Long> moved() {
         Promise<Long> count = loop.promise();
-        loop.run(() -> count.follow((Promise<Long>) marks.list(loop)
+        loop.run(() -> count.follow(marks.list(loop)
                 .thenApply(left -> marked.stream().count()
                         - left.stream()
                                 .filter(ledger -> marked.contains(ledger.value()))
@@ -116,7 +116,7 @@ public final class Drain {
         int[] counts = {0, 0, 0};
         long[] bytes = {0};
         @Nullable LedgerId[] openOne = {null};
-        return (Promise<Left>) ledgers.refresh((ledger, record) -> loop.completed(true))
+        return ledgers.refresh((ledger, record) -> loop.completed(true))
                 .thenCompose(read -> ledgers.of(
                         bookie,
                         (ledger, record) -> {

@@ -31,7 +31,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
@@ -112,8 +111,8 @@ final class LedgerRepair implements ClientLoop.Handle {
                 return;
             }
             lock = taken;
-            CompletionStage<RepairOutcome> work = loop.completed(true).thenCompose(begun -> look());
-            Futures.whenDone(work.toCompletableFuture(), loop, (outcome, broken) -> {
+            Promise<RepairOutcome> work = loop.completed(true).thenCompose(begun -> look());
+            Futures.whenDone(work, loop, (outcome, broken) -> {
                 home.left(this);
                 RepairOutcome known = outcome != null ? outcome : blocked(Objects.requireNonNull(broken));
                 Futures.whenDone(locks.release(taken, loop), loop, (released, kept) -> {
@@ -152,7 +151,7 @@ final class LedgerRepair implements ClientLoop.Handle {
 
     // ---- what is to be done
 
-    private CompletionStage<RepairOutcome> look() {
+    private Promise<RepairOutcome> look() {
         return marks.read(ledger, loop).thenCompose(found -> {
             if (found == null) {
                 return done(new RepairOutcome.Unmarked());
@@ -174,7 +173,7 @@ final class LedgerRepair implements ClientLoop.Handle {
     }
 
     /** One that takes new entries and has no other orders is not to be emptied any more; just after its start it may not have read them. */
-    private CompletionStage<Boolean> findStaying(Iterator<BookieId> marked) {
+    private Promise<Boolean> findStaying(Iterator<BookieId> marked) {
         while (marked.hasNext()) {
             BookieId bookie = marked.next();
             if (leaving(bookie) && home.candidates().writable().contains(bookie)) {
@@ -189,11 +188,11 @@ final class LedgerRepair implements ClientLoop.Handle {
         return loop.completed(true);
     }
 
-    private CompletionStage<RepairOutcome> judgeAnew() {
+    private Promise<RepairOutcome> judgeAnew() {
         return home.metadata().readLinearizable(ledger, loop).thenCompose(this::judge);
     }
 
-    private CompletionStage<RepairOutcome> judge(@Nullable Versioned<LedgerMetadata> now) {
+    private Promise<RepairOutcome> judge(@Nullable Versioned<LedgerMetadata> now) {
         if (now == null) {
             return settled(); // deleted: there is nothing to repair (R77)
         }
@@ -214,33 +213,33 @@ final class LedgerRepair implements ClientLoop.Handle {
     }
 
     /** What can be done now is done. */
-    private CompletionStage<RepairOutcome> finished() {
+    private Promise<RepairOutcome> finished() {
         return obstacles.isEmpty()
                 ? settled()
                 : keepMark(obstacles.values().stream().distinct().collect(Collectors.joining("; ")));
     }
 
     /** Notes for people {@code why} the mark stays. */
-    private CompletionStage<RepairOutcome> keepMark(String why) {
+    private Promise<RepairOutcome> keepMark(String why) {
         return marks.explain(Objects.requireNonNull(mark), why, loop)
                 .handle((noted, failure) -> new RepairOutcome.Blocked(why));
     }
 
     /** Leaves {@code fragment} for another time, and goes on with the others. */
-    private CompletionStage<RepairOutcome> leave(Versioned<LedgerMetadata> now, Fragment fragment, String why) {
+    private Promise<RepairOutcome> leave(Versioned<LedgerMetadata> now, Fragment fragment, String why) {
         obstacles.put(fragment.firstEntry(), why);
         return judgeNext(now);
     }
 
     /** As {@link #judge}, in a task of its own: a ledger may have thousands of fragments that need nothing. */
-    private CompletionStage<RepairOutcome> judgeNext(Versioned<LedgerMetadata> now) {
+    private Promise<RepairOutcome> judgeNext(Versioned<LedgerMetadata> now) {
         Promise<Boolean> turn = loop.promise();
         loop.execute(() -> turn.complete(true));
         return turn.thenCompose(come -> judge(now));
     }
 
     /** A writer has a while to replace a lost bookie (R72); as long as no other is free, it goes on without one, which a takeover would end. */
-    private CompletionStage<RepairOutcome> leaveToWriter(Versioned<LedgerMetadata> now) {
+    private Promise<RepairOutcome> leaveToWriter(Versioned<LedgerMetadata> now) {
         Fragment written = now.value().lastFragment();
         List<Integer> lost = IntStream.range(0, written.bookies().size())
                 .filter(slot -> gone(written.bookies().get(slot)))
@@ -290,7 +289,7 @@ final class LedgerRepair implements ClientLoop.Handle {
     // ---- one fragment
 
     /** Replaces lost bookies first, since others that only lack entries may be away. */
-    private CompletionStage<RepairOutcome> repair(Versioned<LedgerMetadata> now, Fragment fragment, long last) {
+    private Promise<RepairOutcome> repair(Versioned<LedgerMetadata> now, Fragment fragment, long last) {
         List<Integer> lost = new ArrayList<>();
         List<Integer> doubtful = new ArrayList<>();
         for (int slot = 0; slot < fragment.bookies().size(); slot++) {
@@ -323,7 +322,7 @@ final class LedgerRepair implements ClientLoop.Handle {
     }
 
     /** Asks the bookies of {@code slots} what they have of the ledger; removes those that do not tell. */
-    private CompletionStage<Boolean> ask(Fragment fragment, long end, Iterator<Integer> slots) {
+    private Promise<Boolean> ask(Fragment fragment, long end, Iterator<Integer> slots) {
         if (!slots.hasNext()) {
             return loop.completed(true);
         }
@@ -343,7 +342,7 @@ final class LedgerRepair implements ClientLoop.Handle {
     }
 
     /** Gives the bookies of {@code slots} what they lack. */
-    private CompletionStage<RepairOutcome> refill(
+    private Promise<RepairOutcome> refill(
             Versioned<LedgerMetadata> now, Fragment fragment, long last, List<Integer> slots) {
         SortedMap<Integer, Destination> destinations = new TreeMap<>();
         for (int slot : slots) {
@@ -359,7 +358,7 @@ final class LedgerRepair implements ClientLoop.Handle {
     }
 
     /** @param all whether the fragment is whole then */
-    private CompletionStage<RepairOutcome> replace(
+    private Promise<RepairOutcome> replace(
             Versioned<LedgerMetadata> now,
             Fragment fragment,
             long last,
@@ -372,7 +371,7 @@ final class LedgerRepair implements ClientLoop.Handle {
     }
 
     /** Moves copies that stand too close to others, one slot after the other, as long as that helps. */
-    private CompletionStage<RepairOutcome> spread(Versioned<LedgerMetadata> now, Fragment fragment, long last) {
+    private Promise<RepairOutcome> spread(Versioned<LedgerMetadata> now, Fragment fragment, long last) {
         boolean crowded = Objects.requireNonNull(mark).missing().values().stream()
                 .anyMatch(reasons -> reasons.contains(RepairReason.CROWDED));
         CopySpread.Move move = crowded ? CopySpread.better(now.value().replication(), fragment, home) : null;
@@ -389,7 +388,7 @@ final class LedgerRepair implements ClientLoop.Handle {
                 false);
     }
 
-    private CompletionStage<RepairOutcome> copy(
+    private Promise<RepairOutcome> copy(
             Versioned<LedgerMetadata> now,
             Fragment fragment,
             long last,
@@ -411,8 +410,7 @@ final class LedgerRepair implements ClientLoop.Handle {
     }
 
     /** Bookies neither deliver nor take entries of a deleted ledger: that is no loss and no fault of theirs, and {@code next} does not hear of it. */
-    private CompletionStage<RepairOutcome> run(
-            FragmentCopy copy, Function<FragmentCopy.Result, CompletionStage<RepairOutcome>> next) {
+    private Promise<RepairOutcome> run(FragmentCopy copy, Function<FragmentCopy.Result, Promise<RepairOutcome>> next) {
         copying = copy;
         return copy.start().thenCompose(copied -> {
             copying = null;
@@ -425,7 +423,7 @@ final class LedgerRepair implements ClientLoop.Handle {
         });
     }
 
-    private CompletionStage<RepairOutcome> onCopied(
+    private Promise<RepairOutcome> onCopied(
             Versioned<LedgerMetadata> now,
             Fragment fragment,
             long last,
@@ -479,7 +477,7 @@ final class LedgerRepair implements ClientLoop.Handle {
      * Puts the new bookies into the record once they have everything; one write, which fails if the lock is lost (R73, R74). What nobody has any more is noted
      * as damage, and the ledger keeps its end; what cannot be read now keeps its bookies (R75).
      */
-    private CompletionStage<RepairOutcome> commit(
+    private Promise<RepairOutcome> commit(
             Versioned<LedgerMetadata> now,
             Fragment fragment,
             Split split,
@@ -546,14 +544,14 @@ final class LedgerRepair implements ClientLoop.Handle {
     // ---- the ends
 
     /** Its writer has not replaced the lost bookie: the ledger is sealed in its place, and repaired like others. */
-    private CompletionStage<RepairOutcome> takeOver(Versioned<LedgerMetadata> now) {
+    private Promise<RepairOutcome> takeOver(Versioned<LedgerMetadata> now) {
         LOG.info("ledger={} is taken over: its writer has not replaced a bookie that is gone", ledger);
         return RecoveryRun.start(ledger, now, now.value().password(), home)
                 .thenCompose(recovered -> judge(recovered.record()));
     }
 
     /** Takes back the mark, and the hints that were worked off. */
-    private CompletionStage<RepairOutcome> settled() {
+    private Promise<RepairOutcome> settled() {
         List<RepairHint> handled =
                 hints.stream().filter(hint -> whole.contains(hint.fragment())).toList();
         return (handled.isEmpty() ? loop.<Void>completed(null) : hintStore.forget(ledger, handled, loop))
@@ -561,7 +559,7 @@ final class LedgerRepair implements ClientLoop.Handle {
                 .thenCompose(removed -> removed ? done(new RepairOutcome.Done()) : look());
     }
 
-    private CompletionStage<RepairOutcome> done(RepairOutcome outcome) {
+    private Promise<RepairOutcome> done(RepairOutcome outcome) {
         return loop.completed(outcome);
     }
 }

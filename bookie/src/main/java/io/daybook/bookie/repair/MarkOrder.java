@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +52,7 @@ final class MarkOrder {
     }
 
     /** The next ones of {@code due}, the most urgent first; all if they are few. */
-    CompletionStage<List<LedgerId>> next(List<LedgerId> due) {
+    Promise<List<LedgerId>> next(List<LedgerId> due) {
         long beganNanos = loop.clock().nanos();
         // Few are read anew each time, since their records change, too.
         if (due.size() <= AT_ONCE || outdated && beganNanos - freshUntilNanos >= 0) {
@@ -71,8 +70,8 @@ final class MarkOrder {
         });
     }
 
-    private CompletionStage<Boolean> read(List<LedgerId> ledgers, int from) {
-        CompletionStage<Boolean> done = loop.completed(true);
+    private Promise<Boolean> read(List<LedgerId> ledgers, int from) {
+        Promise<Boolean> done = loop.completed(true);
         int end = Math.min(ledgers.size(), from + AT_ONCE);
         for (LedgerId ledger : ledgers.subList(from, end)) {
             Promise<@Nullable Versioned<LedgerMetadata>> read = home.metadata().read(ledger, loop);

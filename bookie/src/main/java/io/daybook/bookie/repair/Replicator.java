@@ -2,6 +2,7 @@ package io.daybook.bookie.repair;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
@@ -19,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -134,9 +134,9 @@ final class Replicator {
         }
         looking = true;
         again = false;
-        CompletionStage<List<LedgerId>> urgent = power.on(loop)
+        Promise<List<LedgerId>> urgent = power.on(loop)
                 .thenCompose(on -> on ? marks.list(loop).thenCompose(this::mostUrgent) : loop.completed(List.of()));
-        Futures.whenDone(urgent.toCompletableFuture(), loop, (ledgers, failure) -> {
+        Futures.whenDone(urgent, loop, (ledgers, failure) -> {
             looking = false;
             if (failure != null) {
                 LOG.debug("the marks of ledgers to be repaired cannot be read now: {}", failure.getMessage());
@@ -148,7 +148,7 @@ final class Replicator {
         });
     }
 
-    private CompletionStage<List<LedgerId>> mostUrgent(List<LedgerId> marked) {
+    private Promise<List<LedgerId>> mostUrgent(List<LedgerId> marked) {
         metrics.marked.set(marked.size());
         emptyLooks = marked.isEmpty() ? emptyLooks + 1 : 0;
         pauses.keySet().retainAll(new TreeSet<>(marked));

@@ -172,7 +172,7 @@ public final class BookieProcess {
 
     private Promise<BookieServer> serve(BookieConfig config, BookieSeams seams) {
         PlaintextRule rule = new PlaintextRule(config, seams.disk(), control);
-        return (Promise<BookieServer>) rule.check()
+        return rule.check()
                 .thenCompose(allowed ->
                         BookieServer.start(config, seams, AccessControl.of(config.security(), readers.get(0))))
                 .thenCompose(served -> rule.mark().thenApply(marked -> served));

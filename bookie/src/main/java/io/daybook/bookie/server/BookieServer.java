@@ -39,7 +39,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -121,21 +120,18 @@ public final class BookieServer {
     static Promise<BookieServer> start(BookieConfig config, BookieSeams seams, @Nullable AccessControl access) {
         BookieServer server = new BookieServer(config, seams, access);
         Promise<BookieServer> started = server.control.promise();
-        server.control.run(() ->
-                Futures.whenDone(server.steps().toCompletableFuture(), server.control, (registered, failure) -> {
-                    if (failure == null) {
-                        LOG.info("bookie {} serves at {}", server.id(), server.address());
-                        started.complete(server);
-                        return;
-                    }
-                    BookieException.Refused refused = server.refused(failure);
-                    Futures.whenDone(
-                            server.end(false)
-                                    .thenCompose(ended -> server.directories.unmake())
-                                    .toCompletableFuture(),
-                            server.control,
-                            (ended, ignored) -> started.completeExceptionally(refused));
-                }));
+        server.control.run(() -> Futures.whenDone(server.steps(), server.control, (registered, failure) -> {
+            if (failure == null) {
+                LOG.info("bookie {} serves at {}", server.id(), server.address());
+                started.complete(server);
+                return;
+            }
+            BookieException.Refused refused = server.refused(failure);
+            Futures.whenDone(
+                    server.end(false).thenCompose(ended -> server.directories.unmake()),
+                    server.control,
+                    (ended, ignored) -> started.completeExceptionally(refused));
+        }));
         return started;
     }
 
@@ -189,7 +185,7 @@ public final class BookieServer {
 
     // ---- start; on the control loop
 
-    private CompletionStage<Void> steps() {
+    private Promise<Void> steps() {
         return listen().thenCompose(
                         bound -> SameClusterStore.open(seams.metaStore(), config.metadata(), control, seams.metrics()))
                 .thenCompose(same -> {
@@ -211,14 +207,14 @@ public final class BookieServer {
                 });
     }
 
-    private CompletionStage<Void> listen() {
+    private Promise<Void> listen() {
         return seams.transport().listen(config.bind(), connections, control).thenAccept(bound -> {
             listener = bound;
             address = new HostPort(config.advertised(), bound.address().port());
         });
     }
 
-    private CompletionStage<Identity> identify(SameClusterStore same) {
+    private Promise<Identity> identify(SameClusterStore same) {
         DirectoryCheck check = new DirectoryCheck(config.layout(), seams.disk(), directories, control);
         return check.run().thenCompose(usable -> {
             lock = seams.lock().take(usable);
@@ -245,7 +241,7 @@ public final class BookieServer {
         return new Identity.Places(same.cluster(), same, seams.disk(), seams.entropy(), control, address());
     }
 
-    private CompletionStage<Void> openStorage(DataLossHandling reaction, Layout directories) {
+    private Promise<Void> openStorage(DataLossHandling reaction, Layout directories) {
         Promise<EntryIndex> opened = control.promise();
         Loop flush = seams.loops().flush();
         flush.execute(() -> {
@@ -262,7 +258,7 @@ public final class BookieServer {
         return opened.thenCompose(made -> openStore(directories, made, reaction));
     }
 
-    private CompletionStage<Void> openStore(Layout directories, EntryIndex opening, DataLossHandling reaction) {
+    private Promise<Void> openStore(Layout directories, EntryIndex opening, DataLossHandling reaction) {
         StorageConfig storage = config.storage().with(directories.allData());
         BookieLoops loops = seams.loops();
         StoreLoops storeLoops = new StoreLoops(loops.serving(), loops.flush(), loops.readers());
@@ -284,7 +280,7 @@ public final class BookieServer {
                 });
     }
 
-    private CompletionStage<Void> serve(SameClusterStore same, BookieRegistry registry, Identity identity) {
+    private Promise<Void> serve(SameClusterStore same, BookieRegistry registry, Identity identity) {
         ClusterLayout layout = same.cluster();
         TieredEntryStore opened = Objects.requireNonNull(store);
         DurableLog log = Objects.requireNonNull(journals).log();
@@ -341,7 +337,7 @@ public final class BookieServer {
     }
 
     /** Goes read-only while the disks are nearly full; a bookie that is read-only for another reason stays so. */
-    private CompletionStage<Void> watchSpace() {
+    private Promise<Void> watchSpace() {
         DiskWatch.Listener ofSpace = new DiskWatch.Listener() {
             @Override
             public void onChange(boolean readOnly, String reason) {
@@ -479,7 +475,7 @@ public final class BookieServer {
         }
         Promise<Void> ended = control.promise();
         ending = ended;
-        CompletionStage<Void> steps = control.completed(null);
+        Promise<Void> steps = control.completed(null);
         if (inOrder) {
             steps = then(steps, this::leaveList);
         }
@@ -516,12 +512,12 @@ public final class BookieServer {
             }
             return control.completed(null);
         });
-        Futures.whenDone(steps.toCompletableFuture(), control, (all, failure) -> ended.complete(null));
+        Futures.whenDone(steps, control, (all, failure) -> ended.complete(null));
         return ended;
     }
 
     /** Waits for a renewal that is under way, and for one more if the metadata store answers; not for ever, since that may change. */
-    private CompletionStage<Void> endRenewal(boolean oneMore) {
+    private Promise<Void> endRenewal(boolean oneMore) {
         if (renewal == null) {
             return control.completed(null);
         }
@@ -535,7 +531,7 @@ public final class BookieServer {
         return waited;
     }
 
-    private CompletionStage<Void> closeIndexAndLock() {
+    private Promise<Void> closeIndexAndLock() {
         Promise<Void> closed = control.promise();
         seams.loops().flush().execute(() -> {
             if (index != null) {
@@ -556,7 +552,7 @@ public final class BookieServer {
     }
 
     /** One more step, whether or not the one before failed: what failed is logged, and the rest must still be closed. */
-    private CompletionStage<Void> then(CompletionStage<Void> before, Supplier<CompletionStage<Void>> step) {
+    private Promise<Void> then(Promise<Void> before, Supplier<Promise<Void>> step) {
         return before.handle((done, failure) -> {
                     if (failure != null) {
                         LOG.warn("a part of bookie {} did not stop in order", id, failure);

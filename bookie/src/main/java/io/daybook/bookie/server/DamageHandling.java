@@ -40,8 +40,7 @@ final class DamageHandling {
                 records.read(id, control)
                         .thenCompose(record -> record == null
                                 ? control.<Void>completed(null)
-                                : records.hints().add(id, hints(record.value()), control))
-                        .toCompletableFuture(),
+                                : records.hints().add(id, hints(record.value()), control)),
                 control,
                 (noted, failure) -> {
                     if (failure != null) {

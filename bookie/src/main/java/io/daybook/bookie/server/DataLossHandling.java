@@ -48,7 +48,7 @@ final class DataLossHandling {
             return control.completed(identity);
         }
         LedgerMetadataStore metadata = new LedgerMetadataStore(places.store(), places.cluster(), places.entropy());
-        return (Promise<Identity>) identity.raise(places)
+        return identity.raise(places)
                 .thenCompose(raised -> SuspectScan.run(metadata, identity.bookie(), store, log, serving, control)
                         .thenCompose(marked -> store.clearSuspect(control).thenApply(cleared -> {
                             LOG.error(

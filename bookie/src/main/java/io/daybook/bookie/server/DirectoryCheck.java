@@ -3,6 +3,7 @@ package io.daybook.bookie.server;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.disk.DurableFiles;
@@ -41,8 +42,8 @@ final class DirectoryCheck {
     }
 
     /** Completes with the directories that can be used. */
-    CompletionStage<Layout> run() {
-        CompletionStage<Void> checked = loop.completed(null);
+    Promise<Layout> run() {
+        Promise<Void> checked = loop.completed(null);
         for (Path directory : configured.all()) {
             checked = checked.thenCompose(before -> check(directory));
         }

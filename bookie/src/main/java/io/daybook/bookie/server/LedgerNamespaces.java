@@ -34,7 +34,7 @@ final class LedgerNamespaces {
 
     /** What the metadata of ledgers says. */
     static Source in(LedgerMetadataStore ledgers) {
-        return (ledger, loop) -> (Promise<String>) ledgers.readLinearizable(new LedgerId(ledger), loop)
+        return (ledger, loop) -> ledgers.readLinearizable(new LedgerId(ledger), loop)
                 .thenApply(found -> {
                     byte[] name = found == null ? null : found.value().custom().get(LedgerMetadata.NAMESPACE);
                     return name == null ? "" : new String(name, StandardCharsets.UTF_8);

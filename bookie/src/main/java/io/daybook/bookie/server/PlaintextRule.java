@@ -37,14 +37,14 @@ final class PlaintextRule {
     Promise<Void> check() {
         Promise<Void> looked = loop.completed(null);
         for (Path journal : config.layout().allJournals()) {
-            looked = (Promise<Void>) looked.thenCompose(before -> disk.list(current(journal), loop))
+            looked = looked.thenCompose(before -> disk.list(current(journal), loop))
                     .exceptionally(unusable -> List.of()) // the start itself tells what is wrong with it
                     .thenAccept(names -> {
                         used |= names.contains(name(Layout.cookie(journal)));
                         marked |= names.contains(name(Layout.noPlaintext(journal)));
                     });
         }
-        return (Promise<Void>) looked.thenAccept(all -> judge());
+        return looked.thenAccept(all -> judge());
     }
 
     private void judge() {

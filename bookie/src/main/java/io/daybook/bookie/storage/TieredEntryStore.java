@@ -241,7 +241,7 @@ public final class TieredEntryStore implements EntryStore {
                     return entryLog.clearSuspect();
                 },
                 caller);
-        return (Promise<Void>) noted.thenRun(() -> suspect = false);
+        return noted.thenRun(() -> suspect = false);
     }
 
     /** A damaged file that a crash makes unknown to the index again would count as a new loss. */
@@ -314,7 +314,7 @@ public final class TieredEntryStore implements EntryStore {
         Promise<StoredRecords> records = owner.promise();
         var wanted = new RecordRead.Wanted(ledgerId, firstEntry, 1, countMax, bytesMax, 0, true);
         new RecordRead(shard(owner), buffers, wanted, records).resume();
-        return (Promise<List<ByteBuf>>) records.thenApply(StoredRecords::bodies);
+        return records.thenApply(StoredRecords::bodies);
     }
 
     @Override

@@ -33,7 +33,7 @@ final class SyncCounter {
         try {
             Object answer = method.invoke(below, arguments);
             boolean opens = method.getName().equals("open") || method.getName().equals("create");
-            return opens ? counted((Promise<?>) answer) : answer;
+            return opens && answer instanceof Promise<?> opened ? counted(opened) : answer;
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }

@@ -2,13 +2,20 @@ package io.daybook.base.exec;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** What users of futures share: the failure without its wrapping, and a last stage that hides no bug. */
 public final class Futures {
+    private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
+
     private Futures() {}
 
     /** The failure that was reported, without CompletionException and ExecutionException around it. */
@@ -55,5 +62,51 @@ public final class Futures {
                 });
             }
         });
+    }
+
+    /** Implements {@link Promise#onComplete} for any stage. */
+    static <T extends @Nullable Object> void whenDoneOnLoop(
+            CompletionStage<? extends T> stage,
+            Loop loop,
+            Consumer<? super T> onSuccess,
+            Consumer<? super Throwable> onFailure) {
+        stage.whenComplete((value, failure) -> runCallback(loop, () -> {
+            if (failure == null) {
+                onSuccess.accept(value);
+            } else {
+                onFailure.accept(cause(failure));
+            }
+        }));
+    }
+
+    /** Runs {@code callback} on {@code loop}, or on the current thread if the loop has ended. Never throws. */
+    static void runCallback(Loop loop, Runnable callback) {
+        if (!loop.inLoop() && tryExecute(loop, callback)) {
+            return;
+        }
+        try {
+            callback.run();
+        } catch (RuntimeException | Error bug) {
+            Runnable rethrow = () -> {
+                throw bug;
+            };
+            if (!tryExecute(loop, rethrow)) {
+                // Callbacks that try to schedule more work are expected to be rejected during shutdown.
+                Level level = bug instanceof RejectedExecutionException ? Level.DEBUG : Level.ERROR;
+                LOG.atLevel(level)
+                        .setCause(bug)
+                        .log("a callback failed after its loop had ended: loop={}", loop.name());
+            }
+        }
+    }
+
+    /** Submits {@code task} to {@code loop}; returns false if the loop has ended. */
+    static boolean tryExecute(Loop loop, Runnable task) {
+        try {
+            loop.execute(task);
+            return true;
+        } catch (RejectedExecutionException ended) {
+            return false;
+        }
     }
 }

@@ -2,7 +2,9 @@ package io.daybook.base.exec;
 
 import io.daybook.base.time.Clock;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,26 @@ public interface Loop extends Executor {
     default <T extends @Nullable Object> Promise<T> completed(@Nullable T value) {
         Promise<T> promise = new Promise<>(this);
         promise.complete(value);
+        return promise;
+    }
+
+    /** Returns a promise that fails with the {@linkplain Futures#cause unwrapped} {@code failure}; any thread. */
+    default <T extends @Nullable Object> Promise<T> failed(Throwable failure) {
+        Objects.requireNonNull(failure, "failure");
+        Promise<T> promise = promise();
+        promise.completeExceptionally(Futures.cause(failure));
+        return promise;
+    }
+
+    /**
+     * Returns a promise that completes on this loop with the outcome of {@code stage}, whichever thread completes that
+     * stage; any thread. The promise fails if the loop ends first. Cancelling it does not cancel {@code stage}.
+     */
+    default <T extends @Nullable Object> Promise<T> adopt(CompletionStage<? extends T> stage) {
+        Objects.requireNonNull(stage, "stage");
+        Promise<T> promise = promise();
+        // Not Promise.follow(), which would deliver a TimeoutException on the stage's thread.
+        Futures.<T>whenDoneOnLoop(stage, this, promise::complete, promise::completeExceptionally);
         return promise;
     }
 

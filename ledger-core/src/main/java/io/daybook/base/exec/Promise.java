@@ -1,10 +1,15 @@
 package io.daybook.base.exec;
 
 import io.daybook.base.error.BrokenInvariantException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A completion from another thread is posted to the loop. A stage added after completion runs at once on the thread
  * that adds it, as with any {@link CompletableFuture}; inside Daybook that thread is the loop.
+ *
+ * <p>The stage methods return promises of the same loop, except the {@code *Async} variants, which leave the loop. A
+ * stage that waits for a second future, as {@link #thenCompose} does, completes on the thread that completes that
+ * future. Pass a future of another thread through {@link Loop#adopt} first.
  */
 public class Promise<T> extends LoopFuture<T> {
     private final Loop loop;
@@ -59,9 +68,8 @@ public class Promise<T> extends LoopFuture<T> {
         if (isDone()) {
             return false;
         }
-        if (failure
-                instanceof
-                TimeoutException) { // of orTimeout(): the caller's own, like a cancel, which no loop may hold up
+        // A timeout from orTimeout() is the caller's own, like a cancellation, so a busy loop must not delay it.
+        if (failure instanceof TimeoutException) {
             post(this::forget);
             return super.completeExceptionally(failure);
         }
@@ -97,6 +105,131 @@ public class Promise<T> extends LoopFuture<T> {
     }
 
     /**
+     * Calls exactly one of two callbacks when this promise completes. Use it to end a chain of stages.
+     *
+     * <p>The callback runs on the loop, or on the current thread if the loop has ended. An exception that it throws is
+     * a bug and is rethrown on the loop; it is not passed to {@code onFailure}.
+     *
+     * @param onSuccess receives the value
+     * @param onFailure receives the failure, {@linkplain Futures#cause unwrapped}
+     */
+    public final void onComplete(Consumer<? super T> onSuccess, Consumer<? super Throwable> onFailure) {
+        Objects.requireNonNull(onSuccess, "onSuccess");
+        Objects.requireNonNull(onFailure, "onFailure");
+        Futures.whenDoneOnLoop(this, loop, onSuccess, onFailure);
+    }
+
+    /**
+     * Returns a promise that replaces failures of one type with a value. Values and other failures pass through.
+     *
+     * @param type the failures to replace, matched against the {@linkplain Futures#cause unwrapped} failure
+     * @param fallback computes the value; if it throws, the returned promise fails with that exception
+     */
+    public final <E extends Throwable> Promise<T> recover(Class<E> type, Function<? super E, ? extends T> fallback) {
+        Objects.requireNonNull(fallback, "fallback");
+        return recoverWith(type, failure -> CompletableFuture.completedFuture(fallback.apply(failure)));
+    }
+
+    /**
+     * Returns a promise that continues with another asynchronous step after failures of one type. Values and other
+     * failures pass through.
+     *
+     * @param type the failures to handle, matched against the {@linkplain Futures#cause unwrapped} failure
+     * @param fallback starts the step; it may return {@link Loop#failed} to keep or translate the failure
+     */
+    public final <E extends Throwable> Promise<T> recoverWith(
+            Class<E> type, Function<? super E, ? extends CompletionStage<T>> fallback) {
+        Objects.requireNonNull(type, "type");
+        Objects.requireNonNull(fallback, "fallback");
+        return exceptionallyCompose(failure -> {
+            Throwable cause = Futures.cause(failure);
+            return type.isInstance(cause) ? fallback.apply(type.cast(cause)) : this;
+        });
+    }
+
+    @Override
+    public <U> Promise<U> thenApply(Function<? super T, ? extends U> fn) {
+        return asPromise(super.thenApply(fn));
+    }
+
+    @Override
+    public Promise<Void> thenAccept(Consumer<? super T> action) {
+        return asPromise(super.thenAccept(action));
+    }
+
+    @Override
+    public Promise<Void> thenRun(Runnable action) {
+        return asPromise(super.thenRun(action));
+    }
+
+    @Override
+    public <U> Promise<U> thenCompose(Function<? super T, ? extends CompletionStage<U>> fn) {
+        return asPromise(super.thenCompose(fn));
+    }
+
+    @Override
+    public <U, V> Promise<V> thenCombine(
+            CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> fn) {
+        return asPromise(super.thenCombine(other, fn));
+    }
+
+    @Override
+    public <U> Promise<Void> thenAcceptBoth(
+            CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
+        return asPromise(super.thenAcceptBoth(other, action));
+    }
+
+    @Override
+    public Promise<Void> runAfterBoth(CompletionStage<?> other, Runnable action) {
+        return asPromise(super.runAfterBoth(other, action));
+    }
+
+    @Override
+    public <U> Promise<U> applyToEither(CompletionStage<? extends T> other, Function<? super T, U> fn) {
+        return asPromise(super.applyToEither(other, fn));
+    }
+
+    @Override
+    public Promise<Void> acceptEither(CompletionStage<? extends T> other, Consumer<? super T> action) {
+        return asPromise(super.acceptEither(other, action));
+    }
+
+    @Override
+    public Promise<Void> runAfterEither(CompletionStage<?> other, Runnable action) {
+        return asPromise(super.runAfterEither(other, action));
+    }
+
+    @Override
+    public <U> Promise<U> handle(BiFunction<? super T, Throwable, ? extends U> fn) {
+        return asPromise(super.handle(fn));
+    }
+
+    @Override
+    public Promise<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
+        return asPromise(super.whenComplete(action));
+    }
+
+    @Override
+    public Promise<T> exceptionally(Function<Throwable, ? extends T> fn) {
+        return asPromise(super.exceptionally(fn));
+    }
+
+    @Override
+    public Promise<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> fn) {
+        return asPromise(super.exceptionallyCompose(fn));
+    }
+
+    @Override
+    public Promise<T> copy() {
+        return asPromise(super.copy());
+    }
+
+    /** A stage is a promise already, unless a subclass makes {@link #newIncompleteFuture} return something else. */
+    private <U> Promise<U> asPromise(CompletableFuture<U> stage) {
+        return stage instanceof Promise<U> promise ? promise : loop.adopt(stage);
+    }
+
+    /**
      * Runs the first step of what a caller asked for, on the loop. An exception that leaves it is the caller's, whose mistake it may be: it fails this promise
      * and not the loop. Only a broken invariant does both.
      */
@@ -129,11 +262,6 @@ public class Promise<T> extends LoopFuture<T> {
 
     /** False if the loop has ended: then whoever completes the promise does it itself. */
     private boolean post(Runnable task) {
-        try {
-            loop.execute(task);
-            return true;
-        } catch (RejectedExecutionException ended) {
-            return false;
-        }
+        return Futures.tryExecute(loop, task);
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -61,19 +62,21 @@ public final class AuditorElection {
     /** The auditor of the cluster, null if there is none now. */
     public static Promise<@Nullable BookieId> auditor(MetaStore store, ClusterLayout layout, Loop loop) {
         String votes = new RepairTree(layout).election();
-        return Steps.on(loop, () -> (Promise<@Nullable BookieId>) store.getLinearizable(votes, loop)
-                .thenCompose(parent -> store.children(votes, loop))
-                .thenCompose(names -> {
-                    List<String> all = names == null ? List.of() : ordered(names);
-                    return all.isEmpty() ? Steps.<Node>absent(loop) : store.get(votes + "/" + all.get(0), loop);
-                })
-                .thenApply(vote -> {
-                    String name = vote == null
-                            ? ""
-                            : RepairTree.decode(votes, vote.data(), RepairerRecord.newBuilder())
-                                    .getBookieId();
-                    return BookieId.valid(name) ? new BookieId(name) : null;
-                }));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(votes, loop)
+                        .thenCompose(parent -> store.children(votes, loop))
+                        .thenCompose(names -> {
+                            List<String> all = names == null ? List.of() : ordered(names);
+                            return all.isEmpty() ? Steps.<Node>absent(loop) : store.get(votes + "/" + all.get(0), loop);
+                        })
+                        .thenApply(vote -> {
+                            String name = vote == null
+                                    ? ""
+                                    : RepairTree.decode(votes, vote.data(), RepairerRecord.newBuilder())
+                                            .getBookieId();
+                            return BookieId.valid(name) ? new BookieId(name) : null;
+                        }));
     }
 
     /** Gives up the office, or the hope for it; completes when the vote is gone. */
@@ -94,7 +97,7 @@ public final class AuditorElection {
                         store.delete(votes + "/" + vote, MetaStore.ANY_VERSION, loop), // nobody else writes it
                         (deleted, failure) -> failure == null || Steps.kind(failure) == Kind.NO_NODE
                                 ? Steps.nothing(loop)
-                                : Steps.failed(loop, failure));
+                                : loop.failed(failure));
     }
 
     private void look() {
@@ -137,7 +140,7 @@ public final class AuditorElection {
     private Promise<@Nullable String> place(List<String> ordered) {
         int at = own == null ? -1 : ordered.indexOf(own);
         if (at < 0) {
-            return (Promise<@Nullable String>) find(ordered, 0).thenCompose(found -> {
+            return find(ordered, 0).thenCompose(found -> {
                 own = found;
                 return found != null ? Steps.absent(loop) : vote();
             });
@@ -147,8 +150,7 @@ public final class AuditorElection {
         }
         String earlier = ordered.get(at - 1);
         watchBefore(earlier); // first, so that its end is not missed
-        return (Promise<@Nullable String>)
-                store.get(votes + "/" + earlier, loop).thenApply(node -> node == null ? null : earlier);
+        return store.get(votes + "/" + earlier, loop).thenApply(node -> node == null ? null : earlier);
     }
 
     /** A vote of this session whose name was not learned, since the reply was lost. */
@@ -157,14 +159,14 @@ public final class AuditorElection {
             return Steps.absent(loop);
         }
         String name = ordered.get(from);
-        return (Promise<@Nullable String>) store.get(votes + "/" + name, loop)
+        return store.get(votes + "/" + name, loop)
                 .thenCompose(node -> node != null && node.ephemeralOwner() == ownSession
                         ? Steps.<@Nullable String>done(loop, name)
                         : find(ordered, from + 1));
     }
 
     private Promise<@Nullable String> vote() {
-        return (Promise<@Nullable String>) store.inSession(ownSession)
+        return store.inSession(ownSession)
                 .create(votes + "/" + VOTE, data, Mode.EPHEMERAL_SEQUENTIAL, loop)
                 .<@Nullable String>thenApply(path -> {
                     own = path.substring(path.lastIndexOf('/') + 1);

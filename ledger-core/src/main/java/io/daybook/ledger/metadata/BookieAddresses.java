@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
@@ -39,14 +40,15 @@ public final class BookieAddresses {
     public Promise<Void> note(BookieId bookie, HostPort address, Loop loop) {
         String path = path(bookie);
         byte[] data = (HEADER + address).getBytes(StandardCharsets.UTF_8);
-        return Steps.on(
-                loop, () -> (Promise<Void>) store.getLinearizable(path, loop).thenCompose(node -> {
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path, loop).thenCompose(node -> {
                     if (node != null && Arrays.equals(node.data(), data)) {
                         return Steps.nothing(loop);
                     }
                     Promise<WriteOutcome> write = node != null
                             ? writes.cas(path, data, node.version(), loop)
-                            : (Promise<WriteOutcome>) writes.ensure(folder, loop)
+                            : writes.ensure(folder, loop)
                                     .thenCompose(there -> writes.create(
                                             path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop));
                     return write.thenAccept(
@@ -56,13 +58,12 @@ public final class BookieAddresses {
 
     /** The last address of each bookie that the cluster knows, up or not; those of which none is known are left out. */
     public Promise<SortedMap<BookieId, HostPort>> all(Loop loop) {
-        return Steps.on(loop, () ->
-                (Promise<SortedMap<BookieId, HostPort>>) cookies.bookies(loop).thenCompose(known -> of(known, loop)));
+        return Async.on(loop, () -> cookies.bookies(loop).thenCompose(known -> of(known, loop)));
     }
 
     /** The bookies that the cluster knows whose last address this is, in the order of their ids: one at most, unless one took the place of another that was not decommissioned. */
     public Promise<List<BookieId>> at(HostPort address, Loop loop) {
-        return (Promise<List<BookieId>>) all(loop)
+        return all(loop)
                 .thenApply(known -> known.entrySet().stream()
                         .filter(each -> each.getValue().equals(address))
                         .map(SortedMap.Entry::getKey)
@@ -73,17 +74,16 @@ public final class BookieAddresses {
         SortedMap<BookieId, HostPort> found = new TreeMap<>();
         Promise<SortedMap<BookieId, HostPort>> all = Steps.done(loop, Collections.unmodifiableSortedMap(found));
         for (BookieId bookie : known) {
-            all = (Promise<SortedMap<BookieId, HostPort>>) all.thenCompose(before -> store.get(path(bookie), loop)
-                    .thenApply(node -> {
-                        HostPort address = parse(
-                                node == null
-                                        ? bookie.value()
-                                        : new String(node.data(), StandardCharsets.UTF_8).replaceFirst(HEADER, ""));
-                        if (address != null) {
-                            found.put(bookie, address);
-                        }
-                        return before;
-                    }));
+            all = all.thenCompose(before -> store.get(path(bookie), loop).thenApply(node -> {
+                HostPort address = parse(
+                        node == null
+                                ? bookie.value()
+                                : new String(node.data(), StandardCharsets.UTF_8).replaceFirst(HEADER, ""));
+                if (address != null) {
+                    found.put(bookie, address);
+                }
+                return before;
+            }));
         }
         return all;
     }

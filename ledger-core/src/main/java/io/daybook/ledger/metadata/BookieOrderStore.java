@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -29,21 +30,25 @@ public final class BookieOrderStore {
     }
 
     public Promise<BookieOrders> read(BookieId bookie, Loop loop) {
-        return Steps.on(loop, () -> (Promise<BookieOrders>) store.getLinearizable(path(bookie), loop)
-                .thenApply(node -> node == null ? BookieOrders.NONE : BookieOrders.decode(node.data())));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path(bookie), loop)
+                        .thenApply(node -> node == null ? BookieOrders.NONE : BookieOrders.decode(node.data())));
     }
 
     /** The bookies that were ever told anything, in the order of their ids. */
     public Promise<List<BookieId>> bookies(Loop loop) {
-        return Steps.on(loop, () -> (Promise<List<BookieId>>) store.children(folder, loop)
-                .thenApply(names -> names == null
-                        ? List.<BookieId>of()
-                        : names.stream().sorted().map(BookieId::new).toList()));
+        return Async.on(
+                loop,
+                () -> store.children(folder, loop)
+                        .thenApply(names -> names == null
+                                ? List.<BookieId>of()
+                                : names.stream().sorted().map(BookieId::new).toList()));
     }
 
     /** Completes with the orders as changed. */
     public Promise<BookieOrders> change(BookieId bookie, UnaryOperator<BookieOrders> change, Loop loop) {
-        return Steps.on(loop, () -> change(bookie, change, ATTEMPTS_MAX, loop));
+        return Async.on(loop, () -> change(bookie, change, ATTEMPTS_MAX, loop));
     }
 
     /** Calls {@code changed} soon after the orders changed; read them again then. */
@@ -53,11 +58,11 @@ public final class BookieOrderStore {
 
     private Promise<BookieOrders> change(BookieId bookie, UnaryOperator<BookieOrders> change, int attempts, Loop loop) {
         String path = path(bookie);
-        return (Promise<BookieOrders>) store.getLinearizable(path, loop).thenCompose(node -> {
+        return store.getLinearizable(path, loop).thenCompose(node -> {
             BookieOrders next = change.apply(node == null ? BookieOrders.NONE : BookieOrders.decode(node.data()));
             byte[] data = next.encode();
             Promise<WriteOutcome> write = node == null
-                    ? (Promise<WriteOutcome>) writes.ensure(folder, loop)
+                    ? writes.ensure(folder, loop)
                             .thenCompose(there -> writes.create(
                                     path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop))
                     : writes.cas(path, data, node.version(), loop);
@@ -67,12 +72,9 @@ public final class BookieOrderStore {
                 }
                 return attempts > 1
                         ? change(bookie, change, attempts - 1, loop)
-                        : Steps.failed(
-                                loop,
-                                new MetaException(
-                                        Kind.BAD_VERSION,
-                                        "the orders of bookie %s changed %d times meanwhile"
-                                                .formatted(bookie, ATTEMPTS_MAX)));
+                        : loop.failed(new MetaException(
+                                Kind.BAD_VERSION,
+                                "the orders of bookie %s changed %d times meanwhile".formatted(bookie, ATTEMPTS_MAX)));
             });
         });
     }

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
@@ -72,26 +73,31 @@ public final class BookieRegistry implements AutoCloseable {
         if (known != null && known.address() != null) {
             return Steps.done(loop, known.address());
         }
-        return Steps.on(loop, () -> (Promise<HostPort>) find(bookie, loop).thenApply(found -> {
-            if (found == null) {
-                throw new MetaException(
-                        Kind.NO_NODE, "bookie %s is not registered: it is down or unknown".formatted(bookie));
-            }
-            if (found.address() == null) {
-                throw new MetaException(
-                        Kind.NO_NODE, "bookie %s is registered without a usable address".formatted(bookie));
-            }
-            return found.address();
-        }));
+        return Async.on(
+                loop,
+                () -> find(bookie, loop).thenApply(found -> {
+                    if (found == null) {
+                        throw new MetaException(
+                                Kind.NO_NODE, "bookie %s is not registered: it is down or unknown".formatted(bookie));
+                    }
+                    if (found.address() == null) {
+                        throw new MetaException(
+                                Kind.NO_NODE, "bookie %s is registered without a usable address".formatted(bookie));
+                    }
+                    return found.address();
+                }));
     }
 
     /** The registration of one bookie as it is now, or null if it is not registered. */
     public Promise<@Nullable RegisteredBookie> find(BookieId bookie, Loop loop) {
-        return Steps.on(loop, () -> (Promise<@Nullable RegisteredBookie>) store.get(path(bookie, false), loop)
-                .thenCompose(node -> node != null
-                        ? Steps.<@Nullable RegisteredBookie>done(loop, decoded(bookie, false, node))
-                        : store.get(path(bookie, true), loop)
-                                .thenApply(retired -> retired == null ? null : decoded(bookie, true, retired))));
+        return Async.on(
+                loop,
+                () -> store.get(path(bookie, false), loop)
+                        .thenCompose(node -> node != null
+                                ? Steps.<@Nullable RegisteredBookie>done(loop, decoded(bookie, false, node))
+                                : store.get(path(bookie, true), loop)
+                                        .thenApply(
+                                                retired -> retired == null ? null : decoded(bookie, true, retired))));
     }
 
     /** All bookies that ever joined and were not decommissioned, up or not: those with a cookie. */
@@ -110,10 +116,9 @@ public final class BookieRegistry implements AutoCloseable {
         byte[] data = info.encode();
         String path = path(bookie, readOnly);
         SettledWrites.Claim claim = (node, replyLost) -> own(node) && Arrays.equals(node.data(), data);
-        return Steps.on(
-                loop, () -> (Promise<Boolean>) (readOnly
-                                ? writes.ensure(root + "/readonly", loop)
-                                : Steps.nothing(loop))
+        return Async.on(
+                loop,
+                () -> (readOnly ? writes.ensure(root + "/readonly", loop) : Steps.nothing(loop))
                         .thenCompose(ready -> writes.create(path, data, Mode.EPHEMERAL, claim, loop))
                         .thenCompose(outcome -> {
                             if (!(outcome instanceof WriteOutcome.Conflict other)) {
@@ -132,13 +137,13 @@ public final class BookieRegistry implements AutoCloseable {
      * @return true once it is in that one alone; false if another session's entry is in either, which must vanish first
      */
     public Promise<Boolean> move(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
-        return (Promise<Boolean>) register(bookie, info, readOnly, loop)
+        return register(bookie, info, readOnly, loop)
                 .thenCompose(entered -> entered ? remove(bookie, !readOnly, loop) : Steps.done(loop, false));
     }
 
     /** Takes a bookie of the present session off both lists. */
     public Promise<Void> unregister(BookieId bookie, Loop loop) {
-        return (Promise<Void>) remove(bookie, false, loop)
+        return remove(bookie, false, loop)
                 .thenCompose(removed -> remove(bookie, true, loop))
                 .thenAccept(removed -> {});
     }
@@ -160,10 +165,12 @@ public final class BookieRegistry implements AutoCloseable {
     /** Completes with false if another session's entry is there. */
     private Promise<Boolean> remove(BookieId bookie, boolean readOnly, Loop loop) {
         String path = path(bookie, readOnly);
-        return Steps.on(loop, () -> (Promise<Boolean>) store.getLinearizable(path, loop)
-                .thenCompose(node -> node == null || !own(node)
-                        ? Steps.done(loop, node == null)
-                        : writes.delete(path, node.version(), loop).thenApply(removed -> true)));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path, loop)
+                        .thenCompose(node -> node == null || !own(node)
+                                ? Steps.done(loop, node == null)
+                                : writes.delete(path, node.version(), loop).thenApply(removed -> true)));
     }
 
     private boolean own(Node node) {

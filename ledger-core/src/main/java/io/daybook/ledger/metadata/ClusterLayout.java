@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
@@ -42,10 +43,12 @@ public record ClusterLayout(
         String root = uri.root();
         LedgerTree tree = uri.tree() == null ? LedgerTree.HIERARCHICAL : uri.tree();
         byte[] instance = randomId(entropy).getBytes(StandardCharsets.US_ASCII);
-        return Steps.on(loop, () -> (Promise<ClusterLayout>) ensureParent(store, root, loop)
-                .thenCompose(made -> skeleton(store, root, instance, loop))
-                .thenCompose(made -> recordTree(store, root, tree, loop))
-                .thenCompose(recorded -> open(store, uri, loop)));
+        return Async.on(
+                loop,
+                () -> ensureParent(store, root, loop)
+                        .thenCompose(made -> skeleton(store, root, instance, loop))
+                        .thenCompose(made -> recordTree(store, root, tree, loop))
+                        .thenCompose(recorded -> open(store, uri, loop)));
     }
 
     /**
@@ -56,36 +59,39 @@ public record ClusterLayout(
      */
     public static Promise<ClusterLayout> open(MetaStore store, MetadataUri uri, Loop loop) {
         String root = uri.root();
-        return Steps.on(loop, () -> (Promise<ClusterLayout>) store.getLinearizable(root, loop)
-                .thenCompose(node -> {
-                    if (node == null) {
-                        throw new MetaException(
-                                Kind.NO_NODE,
-                                "there is no cluster at %s; create one with 'daybook cluster init --metadata %s'"
-                                        .formatted(uri, uri));
-                    }
-                    return store.get(root + "/LAYOUT", loop);
-                })
-                .thenCompose(layout -> layout != null
-                        ? Steps.done(loop, LayoutFormat.decode(layout.data()))
-                        : recordTree(store, root, uri.tree() == null ? LedgerTree.HIERARCHICAL : uri.tree(), loop))
-                .thenCompose(tree -> {
-                    if (uri.tree() != null && uri.tree() != tree) {
-                        throw new MetaException(
-                                Kind.REFUSED,
-                                "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
-                                        .formatted(uri, tree.uriName(), tree.uriName()));
-                    }
-                    return new SettledWrites(store)
-                            .ensure(root + "/available/readonly", loop)
-                            .thenCompose(made -> store.get(root + "/INSTANCEID", loop))
-                            .thenCompose(node -> {
-                                String instance = node == null ? null : instanceId(root, node.data());
-                                return new OwnRoot(store, root, loop)
-                                        .find(instance)
-                                        .thenApply(own -> new ClusterLayout(root, tree, instance, own));
-                            });
-                }));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(root, loop)
+                        .thenCompose(node -> {
+                            if (node == null) {
+                                throw new MetaException(
+                                        Kind.NO_NODE,
+                                        "there is no cluster at %s; create one with 'daybook cluster init --metadata %s'"
+                                                .formatted(uri, uri));
+                            }
+                            return store.get(root + "/LAYOUT", loop);
+                        })
+                        .thenCompose(layout -> layout != null
+                                ? Steps.done(loop, LayoutFormat.decode(layout.data()))
+                                : recordTree(
+                                        store, root, uri.tree() == null ? LedgerTree.HIERARCHICAL : uri.tree(), loop))
+                        .thenCompose(tree -> {
+                            if (uri.tree() != null && uri.tree() != tree) {
+                                throw new MetaException(
+                                        Kind.REFUSED,
+                                        "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
+                                                .formatted(uri, tree.uriName(), tree.uriName()));
+                            }
+                            return new SettledWrites(store)
+                                    .ensure(root + "/available/readonly", loop)
+                                    .thenCompose(made -> store.get(root + "/INSTANCEID", loop))
+                                    .thenCompose(node -> {
+                                        String instance = node == null ? null : instanceId(root, node.data());
+                                        return new OwnRoot(store, root, loop)
+                                                .find(instance)
+                                                .thenApply(own -> new ClusterLayout(root, tree, instance, own));
+                                    });
+                        }));
     }
 
     /** Opens the cluster, or makes one if there is none. */
@@ -128,7 +134,7 @@ public record ClusterLayout(
 
     private static Promise<LedgerTree> recordTree(MetaStore store, String root, LedgerTree tree, Loop loop) {
         byte[] data = LayoutFormat.encode(tree);
-        return (Promise<LedgerTree>) new SettledWrites(store)
+        return new SettledWrites(store)
                 .create(root + "/LAYOUT", data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
                 .thenApply(outcome -> outcome instanceof WriteOutcome.Conflict first
                         ? LayoutFormat.decode(first.current().data()) // the caller compares

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException.Kind;
@@ -39,21 +40,22 @@ public final class CookieStore {
 
     /** The cookie as of some moment after the call, or null if the bookie has none. */
     public Promise<@Nullable Versioned<Cookie>> read(BookieId bookie, Loop loop) {
-        return Steps.on(loop, () -> (Promise<@Nullable Versioned<Cookie>>) store.getLinearizable(path(bookie), loop)
-                .thenApply(node -> node == null ? null : decoded(bookie, node)));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path(bookie), loop)
+                        .thenApply(node -> node == null ? null : decoded(bookie, node)));
     }
 
     /** Gives a bookie its first cookie; Conflict if it has one. */
     public Promise<WriteOutcome> create(Cookie cookie, Loop loop) {
         byte[] data = cookie.encode();
-        return Steps.on(loop, () -> {
+        return Async.on(loop, () -> {
             Promise<WriteOutcome> made = create(cookie.bookie(), data, loop);
             return Steps.after(
                     made,
                     (outcome, failure) -> Steps.kind(failure) != Kind.NO_NODE
                             ? made
-                            : (Promise<WriteOutcome>)
-                                    prepare(loop).thenCompose(parent -> create(cookie.bookie(), data, loop)));
+                            : prepare(loop).thenCompose(parent -> create(cookie.bookie(), data, loop)));
         });
     }
 
@@ -69,13 +71,15 @@ public final class CookieStore {
 
     /** All bookies that have a cookie, in the order of their ids. */
     public Promise<List<BookieId>> bookies(Loop loop) {
-        return Steps.on(loop, () -> (Promise<List<BookieId>>) store.children(root, loop)
-                .thenApply(names -> names == null
-                        ? List.<BookieId>of()
-                        : names.stream()
-                                .filter(BookieId::valid)
-                                .map(BookieId::new)
-                                .toList()));
+        return Async.on(
+                loop,
+                () -> store.children(root, loop)
+                        .thenApply(names -> names == null
+                                ? List.<BookieId>of()
+                                : names.stream()
+                                        .filter(BookieId::valid)
+                                        .map(BookieId::new)
+                                        .toList()));
     }
 
     private Promise<WriteOutcome> create(BookieId bookie, byte[] data, Loop loop) {

@@ -25,8 +25,7 @@ final class Incarnations {
         SortedMap<BookieId, Versioned<Long>> found = new TreeMap<>();
         Promise<SortedMap<BookieId, Versioned<Long>>> all = Steps.done(loop, found);
         for (BookieId bookie : bookies) {
-            all = (Promise<SortedMap<BookieId, Versioned<Long>>>) all.thenCompose(
-                            before -> store.getLinearizable(path(bookie), loop))
+            all = all.thenCompose(before -> store.getLinearizable(path(bookie), loop))
                     .thenApply(node -> {
                         if (node != null) {
                             long incarnation =

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -44,14 +45,14 @@ public final class LedgerIdGenerator {
 
     /** The next id. */
     public Promise<LedgerId> next(Loop loop) {
-        return Steps.on(loop, () -> {
+        return Async.on(loop, () -> {
             if (beyondShort) {
                 return nextLong(loop);
             }
             if (shortKnown || !canBeLong()) {
                 return nextShort(loop);
             }
-            return (Promise<LedgerId>) store.get(longRoot(), loop).thenCompose(node -> {
+            return store.get(longRoot(), loop).thenCompose(node -> {
                 beyondShort = node != null;
                 shortKnown = true;
                 return node == null ? nextShort(loop) : nextLong(loop);
@@ -62,7 +63,7 @@ public final class LedgerIdGenerator {
     private Promise<LedgerId> nextShort(Loop loop) {
         boolean flat = layout.tree() == LedgerTree.FLAT;
         String parent = flat ? layout.root() : layout.root() + "/idgen";
-        return (Promise<LedgerId>) sequence(parent, ATTEMPTS_MAX, loop).thenCompose(number -> {
+        return sequence(parent, ATTEMPTS_MAX, loop).thenCompose(number -> {
             if (number >= 0 && number < Integer.MAX_VALUE) {
                 return Steps.done(loop, new LedgerId(number));
             }
@@ -80,7 +81,7 @@ public final class LedgerIdGenerator {
     }
 
     private Promise<LedgerId> nextLong(Loop loop) {
-        return (Promise<LedgerId>) store.children(longRoot(), loop).thenCompose(names -> {
+        return store.children(longRoot(), loop).thenCompose(names -> {
             List<String> highs = names == null ? List.of() : highNodes(names);
             long last = highs.isEmpty() ? 0 : highOf(highs.get(highs.size() - 1));
             // Ids that were counted below a name in the digits of another language stay used: its number is passed
@@ -92,7 +93,7 @@ public final class LedgerIdGenerator {
     }
 
     private Promise<LedgerId> nextIn(long high, Loop loop) {
-        return (Promise<LedgerId>) sequence(highPath(high), ATTEMPTS_MAX, loop).thenCompose(low -> {
+        return sequence(highPath(high), ATTEMPTS_MAX, loop).thenCompose(low -> {
             if (low >= 0 && low <= Integer.MAX_VALUE) {
                 return Steps.done(loop, new LedgerId(high << 32 | low));
             }
@@ -104,7 +105,7 @@ public final class LedgerIdGenerator {
     }
 
     private Promise<Void> openHigh(long high, Loop loop) {
-        return (Promise<Void>) writes.ensure(highPath(high), loop)
+        return writes.ensure(highPath(high), loop)
                 .thenCompose(made -> store.children(longRoot(), loop))
                 .thenAccept(names -> {
                     List<String> highs = names == null ? List.of() : highNodes(names);
@@ -127,10 +128,9 @@ public final class LedgerIdGenerator {
                 return sequence(parent, attemptsLeft - 1, loop); // that number, if any, is lost for good
             }
             if (kind == Kind.NO_NODE && attemptsLeft > 1) {
-                return (Promise<Long>)
-                        writes.ensure(parent, loop).thenCompose(parentMade -> sequence(parent, attemptsLeft - 1, loop));
+                return writes.ensure(parent, loop).thenCompose(parentMade -> sequence(parent, attemptsLeft - 1, loop));
             }
-            return (Promise<Long>) made.thenApply(this::number);
+            return made.thenApply(this::number);
         });
     }
 

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
@@ -62,14 +63,13 @@ public final class LedgerMetadataStore {
 
     /** Makes the record of a new ledger under an id never used before (R3), with a creation token of its own. */
     public Promise<NewLedger> create(LedgerMetadata metadata, Loop loop) {
-        return Steps.on(loop, () -> createUnderNextId(metadata, ID_ATTEMPTS_MAX, loop));
+        return Async.on(loop, () -> createUnderNextId(metadata, ID_ATTEMPTS_MAX, loop));
     }
 
     /** Makes the record of a new ledger under an id of the caller's choice; null if the id is taken, or was before (R3, R65). */
     public Promise<@Nullable NewLedger> create(LedgerId id, LedgerMetadata metadata, Loop loop) {
-        Promise<Boolean> deleted = Steps.on(loop, () -> translated(id, loop, "create", tombstones.stands(id, loop)));
-        return (Promise<@Nullable NewLedger>)
-                deleted.thenCompose(before -> before ? taken(loop) : createUnder(id, metadata, loop));
+        Promise<Boolean> deleted = Async.on(loop, () -> translated(id, loop, "create", tombstones.stands(id, loop)));
+        return deleted.thenCompose(before -> before ? taken(loop) : createUnder(id, metadata, loop));
     }
 
     private static Promise<@Nullable NewLedger> taken(Loop loop) {
@@ -81,7 +81,7 @@ public final class LedgerMetadataStore {
     private Promise<@Nullable NewLedger> createUnder(LedgerId id, LedgerMetadata metadata, Loop loop) {
         LedgerMetadata marked =
                 metadata.creationToken() == 0 ? metadata.withCreationToken(entropy.nextLong() >>> 1) : metadata;
-        return Steps.on(
+        return Async.on(
                 loop,
                 () -> translated(
                         id,
@@ -92,22 +92,24 @@ public final class LedgerMetadataStore {
 
     /** The record, or null if there is no such ledger; may be stale. */
     public Promise<@Nullable Versioned<LedgerMetadata>> read(LedgerId id, Loop loop) {
-        return Steps.on(loop, () -> translated(id, loop, "read", decoded(id, store.get(path(id), loop))));
+        return Async.on(loop, () -> translated(id, loop, "read", decoded(id, store.get(path(id), loop))));
     }
 
     /** The record as of some moment after the call, or null if there is no such ledger. */
     public Promise<@Nullable Versioned<LedgerMetadata>> readLinearizable(LedgerId id, Loop loop) {
-        return Steps.on(loop, () -> translated(id, loop, "read", decoded(id, store.getLinearizable(path(id), loop))));
+        return Async.on(loop, () -> translated(id, loop, "read", decoded(id, store.getLinearizable(path(id), loop))));
     }
 
     /** Replaces the record if it still has the version that {@code next} was derived from. */
     public Promise<CasOutcome> compareAndSet(LedgerId id, LedgerMetadata next, int expectedVersion, Loop loop) {
         byte[] data = LedgerMetadataFormat.encode(next);
-        return Steps.on(
+        return Async.on(
                 loop,
-                () -> translated(id, loop, "change", (Promise<CasOutcome>) writes.cas(
-                                path(id), data, expectedVersion, loop)
-                        .thenApply(outcome -> {
+                () -> translated(
+                        id,
+                        loop,
+                        "change",
+                        writes.cas(path(id), data, expectedVersion, loop).thenApply(outcome -> {
                             if (outcome instanceof WriteOutcome.Applied applied) {
                                 return new CasOutcome.Applied(new Versioned<>(next, applied.version()));
                             }
@@ -120,7 +122,7 @@ public final class LedgerMetadataStore {
      * parents that became empty. Gone means that it is removed now, by this call or another; Applied is never answered.
      */
     public Promise<CasOutcome> delete(LedgerId id, int expectedVersion, Loop loop) {
-        return Steps.on(loop, () -> translated(id, loop, "delete", bury(id, expectedVersion, false, loop)));
+        return Async.on(loop, () -> translated(id, loop, "delete", bury(id, expectedVersion, false, loop)));
     }
 
     private Promise<CasOutcome> bury(LedgerId id, int expectedVersion, boolean again, Loop loop) {
@@ -133,25 +135,24 @@ public final class LedgerMetadataStore {
             if (kind == Kind.NODE_EXISTS) { // an earlier ledger had this id
                 return bury(id, expectedVersion, true, loop);
             }
-            return kind == Kind.BAD_VERSION || kind == Kind.NO_NODE ? changed(id, loop) : Steps.failed(loop, failure);
+            return kind == Kind.BAD_VERSION || kind == Kind.NO_NODE ? changed(id, loop) : loop.failed(failure);
         });
     }
 
     /** The record is another than expected, or gone. */
     private Promise<CasOutcome> changed(LedgerId id, Loop loop) {
-        return (Promise<CasOutcome>) store.getLinearizable(path(id), loop)
+        return store.getLinearizable(path(id), loop)
                 .thenCompose(node ->
                         node == null ? gone(id, loop) : Steps.done(loop, lost(id, new WriteOutcome.Conflict(node))));
     }
 
     private Promise<CasOutcome> gone(LedgerId id, Loop loop) {
-        return (Promise<CasOutcome>)
-                removeEmptyParents(parent(path(id)), loop).thenApply(removed -> (CasOutcome) new CasOutcome.Gone());
+        return removeEmptyParents(parent(path(id)), loop).thenApply(removed -> (CasOutcome) new CasOutcome.Gone());
     }
 
     /** Whether the ledger was deleted and left a tombstone (R65), as of some moment after the call. */
     public Promise<Boolean> deleted(LedgerId id, Loop loop) {
-        return Steps.on(loop, () -> translated(id, loop, "read", tombstones.stands(id, loop)));
+        return Async.on(loop, () -> translated(id, loop, "read", tombstones.stands(id, loop)));
     }
 
     /**
@@ -164,19 +165,17 @@ public final class LedgerMetadataStore {
 
     /** The ids of all ledgers that existed throughout the call, ascending; ledgers made or removed meanwhile may be among them. Complete or failed. */
     public Promise<long[]> list(Loop loop) {
-        return Steps.on(loop, () -> {
+        return Async.on(loop, () -> {
             Promise<long[]> ids = new LedgerWalk(store, layout, loop).ids();
             return Steps.after(
                     ids,
                     (found, failure) -> failure == null
                             ? ids
-                            : Steps.failed(
-                                    loop,
-                                    new MetadataFailed(
-                                            Outcome.NOT_APPLIED,
-                                            "the ledgers below %s could not be listed: %s"
-                                                    .formatted(layout.root(), failure.getMessage()),
-                                            failure)));
+                            : loop.failed(new MetadataFailed(
+                                    Outcome.NOT_APPLIED,
+                                    "the ledgers below %s could not be listed: %s"
+                                            .formatted(layout.root(), failure.getMessage()),
+                                    failure)));
         });
     }
 
@@ -186,7 +185,7 @@ public final class LedgerMetadataStore {
     }
 
     private Promise<NewLedger> createUnderNextId(LedgerMetadata metadata, int attemptsLeft, Loop loop) {
-        return (Promise<NewLedger>) ids.next(loop)
+        return ids.next(loop)
                 .thenCompose(id -> createUnder(id, metadata, loop)) // never used before, so never deleted
                 .thenCompose(made -> {
                     if (made != null) {
@@ -194,13 +193,11 @@ public final class LedgerMetadataStore {
                     }
                     return attemptsLeft > 1
                             ? createUnderNextId(metadata, attemptsLeft - 1, loop)
-                            : Steps.failed(
-                                    loop,
-                                    new MetadataFailed(
-                                            Outcome.NOT_APPLIED,
-                                            "no ledger was created below %s: %d ids in a row were taken; try again"
-                                                    .formatted(layout.root(), ID_ATTEMPTS_MAX),
-                                            null));
+                            : loop.failed(new MetadataFailed(
+                                    Outcome.NOT_APPLIED,
+                                    "no ledger was created below %s: %d ids in a row were taken; try again"
+                                            .formatted(layout.root(), ID_ATTEMPTS_MAX),
+                                    null));
                 });
     }
 
@@ -211,10 +208,10 @@ public final class LedgerMetadataStore {
                 writes.create(path, data, Mode.PERSISTENT, (node, replyLost) -> madeBy(metadata, node), loop);
         return Steps.after(write, (outcome, failure) -> {
             if (Steps.kind(failure) == Kind.NO_NODE && attempt < PARENT_ATTEMPTS_MAX) {
-                return (Promise<@Nullable NewLedger>) writes.ensure(parent(path), loop)
+                return writes.ensure(parent(path), loop)
                         .thenCompose(made -> createWithParents(id, metadata, data, attempt + 1, loop));
             }
-            return (Promise<@Nullable NewLedger>) write.thenApply(known -> known instanceof WriteOutcome.Applied applied
+            return write.thenApply(known -> known instanceof WriteOutcome.Applied applied
                     ? new NewLedger(id, new Versioned<>(metadata, applied.version()))
                     : null);
         });
@@ -251,8 +248,7 @@ public final class LedgerMetadataStore {
     }
 
     private Promise<@Nullable Versioned<LedgerMetadata>> decoded(LedgerId id, Promise<@Nullable Node> read) {
-        return (Promise<@Nullable Versioned<LedgerMetadata>>)
-                read.thenApply(node -> node == null ? null : decoded(id, node));
+        return read.thenApply(node -> node == null ? null : decoded(id, node));
     }
 
     private Versioned<LedgerMetadata> decoded(LedgerId id, Node node) {
@@ -270,12 +266,10 @@ public final class LedgerMetadataStore {
             LedgerId id, Loop loop, String verb, Promise<T> step) {
         return Steps.after(step, (value, failure) -> {
             if (failure instanceof MetaException || failure instanceof MalformedMetadataException) {
-                return Steps.failed(
-                        loop,
-                        new MetadataFailed(
-                                Steps.kind(failure) == Kind.AMBIGUOUS ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
-                                "could not %s the metadata of ledger %s: %s".formatted(verb, id, failure.getMessage()),
-                                failure));
+                return loop.failed(new MetadataFailed(
+                        Steps.kind(failure) == Kind.AMBIGUOUS ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
+                        "could not %s the metadata of ledger %s: %s".formatted(verb, id, failure.getMessage()),
+                        failure));
             }
             return step;
         });

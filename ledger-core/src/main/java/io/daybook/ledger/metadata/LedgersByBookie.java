@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.PrimitiveIterator;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,7 +77,7 @@ public final class LedgersByBookie {
     /** What is done about a ledger; the next ones wait for it. */
     @FunctionalInterface
     public interface Step {
-        CompletionStage<Boolean> about(LedgerId ledger, LedgerMetadata record);
+        Promise<Boolean> about(LedgerId ledger, LedgerMetadata record);
     }
 
     /**
@@ -139,11 +138,11 @@ public final class LedgersByBookie {
             while (open < READS_MAX && ids.hasNext() && !done.isDone() && wanted.getAsBoolean()) {
                 LedgerId ledger = new LedgerId(ids.nextLong());
                 open++;
-                CompletionStage<Boolean> step = records.read(ledger, loop).thenCompose(found -> {
+                Promise<Boolean> step = records.read(ledger, loop).thenCompose(found -> {
                     read(ledger.value(), found == null ? null : found.value());
                     return found == null ? loop.completed(true) : each.about(ledger, found.value());
                 });
-                Futures.whenDone(step.toCompletableFuture(), loop, (stepped, failure) -> {
+                Futures.whenDone(step, loop, (stepped, failure) -> {
                     open--;
                     if (failure != null && !(failure.getCause() instanceof MalformedMetadataException)) {
                         done.completeExceptionally(failure);

@@ -41,7 +41,7 @@ final class OwnRoot {
             return Steps.done(loop, below(root));
         }
         String beside = root + "-daybook/" + instance;
-        return (Promise<String>) store.get(beside, loop).thenCompose(node -> {
+        return store.get(beside, loop).thenCompose(node -> {
             if (node != null) {
                 return Steps.done(loop, beside);
             }
@@ -53,7 +53,7 @@ final class OwnRoot {
     }
 
     private Promise<Boolean> isInUseBelow(String instance) {
-        return (Promise<Boolean>) store.get(below(root), loop)
+        return store.get(below(root), loop)
                 .thenCompose(node -> node == null
                         ? Steps.done(loop, false)
                         : store.children(below(root) + "/bookies", loop)
@@ -66,7 +66,7 @@ final class OwnRoot {
         if (index == bookies.size()) {
             return Steps.done(loop, false);
         }
-        return (Promise<Boolean>) store.get(below(root) + "/bookies/" + bookies.get(index), loop)
+        return store.get(below(root) + "/bookies/" + bookies.get(index), loop)
                 .thenCompose(node -> node != null && isOf(instance, node.data())
                         ? Steps.done(loop, true)
                         : namesOneOf(instance, bookies, index + 1));

@@ -27,8 +27,7 @@ public final class RepairHintStore {
 
     /** What is noted of a ledger, by fragment, slot and entry; empty if nothing is. */
     public Promise<List<RepairHint>> read(LedgerId ledger, Loop loop) {
-        return (Promise<List<RepairHint>>)
-                notes.read(ledger, loop).thenApply(data -> decoded(ledger, data == null ? NOTHING : data));
+        return notes.read(ledger, loop).thenApply(data -> decoded(ledger, data == null ? NOTHING : data));
     }
 
     /** Adds hints to what is noted; nothing is written if all is known. */
@@ -41,7 +40,7 @@ public final class RepairHintStore {
     /** Takes {@code hints} out of what is noted; what was added to them meanwhile stays. */
     public Promise<Void> forget(LedgerId ledger, Collection<RepairHint> hints, Loop loop) {
         byte[] empty = RepairHintFormat.encode(List.of());
-        return (Promise<Void>) notes.read(ledger, loop)
+        return notes.read(ledger, loop)
                 .thenCompose(noted -> noted == null
                         ? Steps.nothing(loop)
                         : notes.change(

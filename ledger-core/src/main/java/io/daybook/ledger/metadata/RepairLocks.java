@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -61,7 +62,7 @@ public final class RepairLocks {
         long session = store.sessionId();
         String path = tree.lock(ledger);
         Lock lock = new Lock(ledger, session);
-        return Steps.on(
+        return Async.on(
                 loop,
                 () -> Steps.after(
                         store.inSession(session).create(path, holder, Mode.EPHEMERAL, loop), (made, failure) -> {
@@ -71,9 +72,9 @@ public final class RepairLocks {
                             if (Steps.kind(failure) != Kind.AMBIGUOUS) {
                                 return Steps.kind(failure) == Kind.NODE_EXISTS
                                         ? Steps.absent(loop)
-                                        : Steps.failed(loop, failure);
+                                        : loop.failed(failure);
                             }
-                            return (Promise<@Nullable Lock>) untilKnown(() -> store.getLinearizable(path, loop), loop)
+                            return untilKnown(() -> store.getLinearizable(path, loop), loop)
                                     .thenApply(node -> holds(lock, node) ? lock : null);
                         }));
     }
@@ -82,7 +83,7 @@ public final class RepairLocks {
     public Promise<Void> release(Lock lock, Loop loop) {
         String path = tree.lock(lock.ledger());
         return untilKnown(
-                () -> (Promise<Void>) store.getLinearizable(path, loop).thenCompose(node -> {
+                () -> store.getLinearizable(path, loop).thenCompose(node -> {
                     if (node == null || !holds(lock, node)) {
                         return Steps.nothing(loop);
                     }
@@ -121,8 +122,7 @@ public final class RepairLocks {
 
     /** The incarnations of {@code bookies}, to be read before anything is copied there; a stock bookie has none. */
     public Promise<SortedMap<BookieId, Long>> incarnations(Collection<BookieId> bookies, Loop loop) {
-        return Steps.on(loop, () -> (Promise<SortedMap<BookieId, Long>>)
-                incarnations.of(bookies, loop).thenApply(RepairLocks::numbers));
+        return Async.on(loop, () -> incarnations.of(bookies, loop).thenApply(RepairLocks::numbers));
     }
 
     private static SortedMap<BookieId, Long> numbers(SortedMap<BookieId, Versioned<Long>> found) {

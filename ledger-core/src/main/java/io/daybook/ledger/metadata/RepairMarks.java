@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -52,13 +53,13 @@ public final class RepairMarks {
     public Promise<Void> add(
             LedgerId ledger, Collection<BookieId> bookies, RepairReason reason, long nowMillis, Loop loop) {
         List<BookieId> named = List.copyOf(bookies);
-        return (Promise<Void>) reasons.change(ledger, data -> RepairReasons.with(data, named, reason), loop)
+        return reasons.change(ledger, data -> RepairReasons.with(data, named, reason), loop)
                 .thenCompose(noted -> add(ledger, named, nowMillis, ATTEMPTS_MAX, loop));
     }
 
     private Promise<Void> add(LedgerId ledger, List<BookieId> bookies, long nowMillis, int attempts, Loop loop) {
         String path = tree.mark(ledger);
-        return (Promise<Void>) store.getLinearizable(path, loop).thenCompose(node -> {
+        return store.getLinearizable(path, loop).thenCompose(node -> {
             MarkRecord.Builder record =
                     node == null ? MarkRecord.newBuilder().setCtime(nowMillis) : decode(path, node.data());
             Set<String> known = new TreeSet<>(record.getReplicaList());
@@ -74,17 +75,15 @@ public final class RepairMarks {
                     return Steps.nothing(loop);
                 }
                 if (failure != null && Steps.kind(failure) != Kind.NO_NODE) { // that is a parent removed meanwhile
-                    return Steps.failed(loop, failure);
+                    return loop.failed(failure);
                 }
-                return attempts > 1
-                        ? add(ledger, bookies, nowMillis, attempts - 1, loop)
-                        : Steps.failed(loop, changing(path));
+                return attempts > 1 ? add(ledger, bookies, nowMillis, attempts - 1, loop) : loop.failed(changing(path));
             });
         });
     }
 
     private Promise<WriteOutcome> create(String path, byte[] data, Loop loop) {
-        return (Promise<WriteOutcome>) writes.ensure(parent(path), loop)
+        return writes.ensure(parent(path), loop)
                 .thenCompose(
                         made -> writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop));
     }
@@ -92,10 +91,12 @@ public final class RepairMarks {
     /** The mark of {@code ledger}, null if it has none. */
     public Promise<@Nullable RepairMark> read(LedgerId ledger, Loop loop) {
         String path = tree.mark(ledger);
-        return Steps.on(loop, () -> (Promise<@Nullable RepairMark>) store.getLinearizable(path, loop)
-                .thenCompose(node -> node == null
-                        ? Steps.<RepairMark>absent(loop)
-                        : reasons.read(ledger, loop).thenApply(note -> mark(ledger, path, node, note))));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path, loop)
+                        .thenCompose(node -> node == null
+                                ? Steps.<RepairMark>absent(loop)
+                                : reasons.read(ledger, loop).thenApply(note -> mark(ledger, path, node, note))));
     }
 
     private static RepairMark mark(LedgerId ledger, String path, Node node, byte @Nullable [] note) {
@@ -116,10 +117,12 @@ public final class RepairMarks {
         if (line.equals(mark.obstacle())) {
             return Steps.nothing(loop);
         }
-        return Steps.on(loop, () -> (Promise<Void>) store.getLinearizable(tree.mark(mark.ledger()), loop)
-                .thenCompose(node -> node == null
-                        ? Steps.nothing(loop)
-                        : reasons.change(mark.ledger(), data -> RepairReasons.withObstacle(data, line), loop)));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(tree.mark(mark.ledger()), loop)
+                        .thenCompose(node -> node == null
+                                ? Steps.nothing(loop)
+                                : reasons.change(mark.ledger(), data -> RepairReasons.withObstacle(data, line), loop)));
     }
 
     /**
@@ -127,19 +130,21 @@ public final class RepairMarks {
      * many marks cost few reads; a folder may be empty.
      */
     public Promise<List<LedgerId>> list(Loop loop) {
-        return Steps.on(loop, () -> (Promise<List<LedgerId>>) store.getLinearizable(tree.marks(), loop)
-                .thenCompose(root -> folders("", loop))
-                .thenApply(found -> found.stream()
-                        .map(digits -> Long.parseUnsignedLong(digits, 16))
-                        .filter(id -> id >= 0)
-                        .map(LedgerId::new)
-                        .sorted()
-                        .toList()));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(tree.marks(), loop)
+                        .thenCompose(root -> folders("", loop))
+                        .thenApply(found -> found.stream()
+                                .map(digits -> Long.parseUnsignedLong(digits, 16))
+                                .filter(id -> id >= 0)
+                                .map(LedgerId::new)
+                                .sorted()
+                                .toList()));
     }
 
     /** Folders that hold marks, as the digits that their paths have, below that of {@code digits}. */
     private Promise<List<String>> folders(String digits, Loop loop) {
-        return (Promise<List<String>>) store.children(tree.folder(digits), loop).thenCompose(names -> {
+        return store.children(tree.folder(digits), loop).thenCompose(names -> {
             List<String> below = (names == null ? List.<String>of() : names)
                     .stream().filter(RepairTree::isFolder).map(digits::concat).toList();
             if (below.isEmpty() || below.get(0).length() == RepairTree.DIGITS) {
@@ -147,11 +152,10 @@ public final class RepairMarks {
             }
             Promise<List<String>> all = Steps.done(loop, new ArrayList<>());
             for (String folder : below) {
-                all = (Promise<List<String>>)
-                        all.thenCompose(before -> folders(folder, loop).thenApply(found -> {
-                            before.addAll(found);
-                            return before;
-                        }));
+                all = all.thenCompose(before -> folders(folder, loop).thenApply(found -> {
+                    before.addAll(found);
+                    return before;
+                }));
             }
             return all;
         });
@@ -159,7 +163,7 @@ public final class RepairMarks {
 
     /** Removes the folders of a ledger that has no mark, which {@link #list} would go on naming. */
     public Promise<Void> tidy(LedgerId ledger, Loop loop) {
-        return Steps.on(loop, () -> removeEmptyParents(parent(tree.mark(ledger)), loop));
+        return Async.on(loop, () -> removeEmptyParents(parent(tree.mark(ledger)), loop));
     }
 
     /** Calls {@code changed} soon after the first mark was made or the last one removed, and now and then between. */
@@ -169,7 +173,7 @@ public final class RepairMarks {
 
     /** Takes {@code bookie} out of the mark of {@code ledger}, if it is there only because it had left the register; what is known to be missing stays. */
     public Promise<Void> withdraw(LedgerId ledger, BookieId bookie, Loop loop) {
-        return (Promise<Void>) read(ledger, loop).thenCompose(mark -> {
+        return read(ledger, loop).thenCompose(mark -> {
             if (mark == null || !Set.of(RepairReason.GONE).equals(mark.missing().get(bookie))) {
                 return Steps.nothing(loop);
             }
@@ -195,12 +199,14 @@ public final class RepairMarks {
      */
     public Promise<Boolean> done(RepairMark mark, Loop loop) {
         String path = tree.mark(mark.ledger());
-        return Steps.on(loop, () -> (Promise<Boolean>) writes.delete(path, mark.version(), loop)
-                .thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
-                        ? Steps.done(loop, false)
-                        : removeEmptyParents(parent(path), loop)
-                                .thenCompose(removed -> reasons.remove(mark.ledger(), loop))
-                                .thenApply(removed -> true)));
+        return Async.on(
+                loop,
+                () -> writes.delete(path, mark.version(), loop)
+                        .thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
+                                ? Steps.done(loop, false)
+                                : removeEmptyParents(parent(path), loop)
+                                        .thenCompose(removed -> reasons.remove(mark.ledger(), loop))
+                                        .thenApply(removed -> true)));
     }
 
     private Promise<Void> removeEmptyParents(String path, Loop loop) {

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -32,48 +33,53 @@ public final class RepairSwitch {
 
     /** Whether repair is on. */
     public Promise<Boolean> on(Loop loop) {
-        return Steps.on(loop, () ->
-                (Promise<Boolean>) store.getLinearizable(tree.disabled(), loop).thenApply(node -> node == null));
+        return Async.on(loop, () -> store.getLinearizable(tree.disabled(), loop).thenApply(node -> node == null));
     }
 
     /** Switches repair on or off, for all bookies. */
     public Promise<Void> turn(boolean on, Loop loop) {
         String path = tree.disabled();
-        return Steps.on(loop, () -> (Promise<Void>) tree.prepare(store, loop)
-                .thenCompose(ready -> store.getLinearizable(path, loop))
-                .thenCompose(node -> {
-                    if ((node == null) == on) {
-                        return Steps.nothing(loop);
-                    }
-                    Promise<WriteOutcome> write = node == null
-                            ? writes.create(path, EMPTY, Mode.PERSISTENT, SettledWrites.Claim.NEVER, loop)
-                            : writes.delete(path, node.version(), loop);
-                    return write.thenAccept(done -> {}); // of two who want the same, both are right
-                }));
+        return Async.on(
+                loop,
+                () -> tree.prepare(store, loop)
+                        .thenCompose(ready -> store.getLinearizable(path, loop))
+                        .thenCompose(node -> {
+                            if ((node == null) == on) {
+                                return Steps.nothing(loop);
+                            }
+                            Promise<WriteOutcome> write = node == null
+                                    ? writes.create(path, EMPTY, Mode.PERSISTENT, SettledWrites.Claim.NEVER, loop)
+                                    : writes.delete(path, node.version(), loop);
+                            return write.thenAccept(done -> {}); // of two who want the same, both are right
+                        }));
     }
 
     /** How long a bookie may be away; the version grows with each write, whatever was written. {@code initial} is written if nothing was before. */
     public Promise<Versioned<Duration>> delay(Duration initial, Loop loop) {
         String path = tree.delay();
         byte[] data = text(initial);
-        return Steps.on(loop, () -> (Promise<Versioned<Duration>>) store.getLinearizable(path, loop)
-                .thenCompose(node -> node != null
-                        ? Steps.done(loop, decoded(node))
-                        : writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
-                                .thenApply(made -> made instanceof WriteOutcome.Conflict first
-                                        ? decoded(first.current())
-                                        : new Versioned<>(initial, 0))));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path, loop)
+                        .thenCompose(node -> node != null
+                                ? Steps.done(loop, decoded(node))
+                                : writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
+                                        .thenApply(made -> made instanceof WriteOutcome.Conflict first
+                                                ? decoded(first.current())
+                                                : new Versioned<>(initial, 0))));
     }
 
     /** Sets how long a bookie may be away, to the second, whatever was there, and has the auditor look at once, for all bookies that are away now. */
     public Promise<Void> change(Duration delay, Loop loop) {
         String path = tree.delay();
         byte[] data = text(delay);
-        return Steps.on(loop, () -> (Promise<Void>) store.getLinearizable(path, loop)
-                .thenCompose(node -> node == null
-                        ? writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
-                        : writes.cas(path, data, node.version(), loop))
-                .thenAccept(done -> {})); // if somebody else was first, the auditor looks too
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path, loop)
+                        .thenCompose(node -> node == null
+                                ? writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
+                                : writes.cas(path, data, node.version(), loop))
+                        .thenAccept(done -> {})); // if somebody else was first, the auditor looks too
     }
 
     /** Calls {@code changed} soon after either was written. */

@@ -2,6 +2,7 @@ package io.daybook.ledger.metadata;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -80,22 +81,24 @@ final class RepairTree {
         SettledWrites writes = new SettledWrites(store);
         String path = root + "/LAYOUT";
         byte[] data = encode(LAYOUT);
-        return Steps.on(loop, () -> (Promise<Void>) writes.ensure(marks(), loop)
-                .thenCompose(made -> writes.ensure(root + "/locks", loop))
-                .thenCompose(made -> writes.ensure(election(), loop))
-                .thenCompose(
-                        made -> writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop))
-                .thenAccept(outcome -> {
-                    if (outcome instanceof WriteOutcome.Conflict there
-                            && !decode(path, there.current().data(), MarkLayoutRecord.newBuilder())
-                                    .build()
-                                    .equals(LAYOUT)) {
-                        throw new MetaException(
-                                Kind.REFUSED,
-                                "the marks of ledgers to be repaired at %s have a layout that is not known here; repair them with the software that made them"
-                                        .formatted(root));
-                    }
-                }));
+        return Async.on(
+                loop,
+                () -> writes.ensure(marks(), loop)
+                        .thenCompose(made -> writes.ensure(root + "/locks", loop))
+                        .thenCompose(made -> writes.ensure(election(), loop))
+                        .thenCompose(made ->
+                                writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop))
+                        .thenAccept(outcome -> {
+                            if (outcome instanceof WriteOutcome.Conflict there
+                                    && !decode(path, there.current().data(), MarkLayoutRecord.newBuilder())
+                                            .build()
+                                            .equals(LAYOUT)) {
+                                throw new MetaException(
+                                        Kind.REFUSED,
+                                        "the marks of ledgers to be repaired at %s have a layout that is not known here; repair them with the software that made them"
+                                                .formatted(root));
+                            }
+                        }));
     }
 
     static byte[] encode(Message record) {

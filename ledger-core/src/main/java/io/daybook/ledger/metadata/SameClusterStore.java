@@ -69,7 +69,7 @@ public final class SameClusterStore implements MetaStore {
 
     /** As the other; counts in {@code metrics}. */
     public static Promise<SameClusterStore> open(MetaStore store, MetadataUri uri, Loop loop, Metrics metrics) {
-        return (Promise<SameClusterStore>) ClusterLayout.open(store, uri, loop)
+        return ClusterLayout.open(store, uri, loop)
                 .thenApply(cluster -> new SameClusterStore(store, uri, cluster, loop, metrics));
     }
 
@@ -215,7 +215,7 @@ public final class SameClusterStore implements MetaStore {
     private Promise<Proof> prove(long session, Loop loop) {
         long changes = idChanges.get();
         MetaStore asked = store.inSession(session);
-        return (Promise<Proof>) asked.getLinearizable(idPath, loop)
+        return asked.getLinearizable(idPath, loop)
                 .thenCompose(id -> id != null || cluster.instanceId() != null
                         ? Steps.<@Nullable Node>done(loop, id)
                         : asked.get(cluster.root(), loop).thenApply(root -> {

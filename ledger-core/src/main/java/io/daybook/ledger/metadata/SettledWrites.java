@@ -44,7 +44,7 @@ public final class SettledWrites {
         return start(
                 path,
                 loop,
-                () -> (Promise<WriteOutcome>) store.create(path, data, mode, loop)
+                () -> store.create(path, data, mode, loop)
                         .thenApply(made -> (WriteOutcome) new WriteOutcome.Applied(0)),
                 Kind.NODE_EXISTS,
                 (node, doubtful) -> {
@@ -63,7 +63,7 @@ public final class SettledWrites {
         return start(
                 path,
                 loop,
-                () -> (Promise<WriteOutcome>) store.cas(path, data, expectedVersion, loop)
+                () -> store.cas(path, data, expectedVersion, loop)
                         .thenApply(version -> (WriteOutcome) new WriteOutcome.Applied(version)),
                 Kind.BAD_VERSION,
                 (node, doubtful) -> {
@@ -85,7 +85,7 @@ public final class SettledWrites {
         return start(
                 path,
                 loop,
-                () -> (Promise<WriteOutcome>) store.delete(path, expectedVersion, loop)
+                () -> store.delete(path, expectedVersion, loop)
                         .thenApply(deleted -> (WriteOutcome) new WriteOutcome.Applied(expectedVersion)),
                 Kind.BAD_VERSION,
                 (node, doubtful) -> {
@@ -100,7 +100,7 @@ public final class SettledWrites {
     public Promise<Void> ensure(String path, Loop loop) {
         Promise<Boolean> made = loop.promise();
         loop.run(() -> ensure(path, PAUSE_NANOS_MIN, made));
-        return (Promise<Void>) made.thenAccept(yes -> {});
+        return made.thenAccept(yes -> {});
     }
 
     private void ensure(String path, long pauseNanos, Promise<Boolean> made) {
@@ -124,11 +124,10 @@ public final class SettledWrites {
         Promise<WriteOutcome> write = start(
                 witness,
                 loop,
-                () -> (Promise<WriteOutcome>)
-                        store.multi(operations, loop).thenApply(done -> (WriteOutcome) new WriteOutcome.Applied(0)),
+                () -> store.multi(operations, loop).thenApply(done -> (WriteOutcome) new WriteOutcome.Applied(0)),
                 null,
                 (node, doubtful) -> happened.test(node) ? new WriteOutcome.Applied(0) : null);
-        return (Promise<Void>) write.thenAccept(done -> {});
+        return write.thenAccept(done -> {});
     }
 
     /** Tells a node of our own making from another's. */

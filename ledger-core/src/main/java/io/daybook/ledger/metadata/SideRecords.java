@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -36,43 +37,51 @@ public final class SideRecords {
 
     /** The note about {@code ledger}, not to be changed, or null if there is none. */
     public Promise<byte @Nullable []> read(LedgerId ledger, Loop loop) {
-        return Steps.on(loop, () -> (Promise<byte @Nullable []>)
-                store.getLinearizable(path(ledger), loop).thenApply(node -> node == null ? null : node.data()));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path(ledger), loop).thenApply(node -> node == null ? null : node.data()));
     }
 
     /** Replaces the note by what {@code change} makes of it, an empty one if there is none; another's change in between is not lost; nothing is written if nothing changes. */
     public Promise<Void> change(LedgerId ledger, UnaryOperator<byte[]> change, Loop loop) {
-        return Steps.on(loop, () -> change(ledger, change, ATTEMPTS_MAX, loop));
+        return Async.on(loop, () -> change(ledger, change, ATTEMPTS_MAX, loop));
     }
 
     /** Removes the note, if there is one. */
     public Promise<Void> remove(LedgerId ledger, Loop loop) {
-        return Steps.on(loop, () -> (Promise<Void>) store.get(path(ledger), loop)
-                .thenCompose(node -> node == null
-                        ? Steps.nothing(loop)
-                        : writes.delete(path(ledger), node.version(), loop).thenApply(done -> null)));
+        return Async.on(
+                loop,
+                () -> store.get(path(ledger), loop)
+                        .thenCompose(node -> node == null
+                                ? Steps.nothing(loop)
+                                : writes.delete(path(ledger), node.version(), loop)
+                                        .thenApply(done -> null)));
     }
 
     /** Removes the note if it is still {@code data}; whether it is gone. */
     Promise<Boolean> remove(LedgerId ledger, byte[] data, Loop loop) {
-        return Steps.on(loop, () -> (Promise<Boolean>) store.getLinearizable(path(ledger), loop)
-                .thenCompose(node -> node == null || !Arrays.equals(node.data(), data)
-                        ? Steps.done(loop, node == null)
-                        : writes.delete(path(ledger), node.version(), loop)
-                                .thenApply(outcome -> !(outcome instanceof WriteOutcome.Conflict))));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path(ledger), loop)
+                        .thenCompose(node -> node == null || !Arrays.equals(node.data(), data)
+                                ? Steps.done(loop, node == null)
+                                : writes.delete(path(ledger), node.version(), loop)
+                                        .thenApply(outcome -> !(outcome instanceof WriteOutcome.Conflict))));
     }
 
     /** The ledgers of which something is noted, ascending. */
     Promise<List<LedgerId>> ledgers(Loop loop) {
-        return Steps.on(loop, () -> (Promise<List<LedgerId>>) store.getLinearizable(folder, loop)
-                .thenCompose(node -> store.children(folder, loop))
-                .thenApply(names -> names == null
-                        ? List.<LedgerId>of()
-                        : names.stream()
-                                .filter(ID.asMatchPredicate())
-                                .map(name -> new LedgerId(Long.parseLong(name)))
-                                .sorted(Comparator.comparingLong(LedgerId::value))
-                                .toList()));
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(folder, loop)
+                        .thenCompose(node -> store.children(folder, loop))
+                        .thenApply(names -> names == null
+                                ? List.<LedgerId>of()
+                                : names.stream()
+                                        .filter(ID.asMatchPredicate())
+                                        .map(name -> new LedgerId(Long.parseLong(name)))
+                                        .sorted(Comparator.comparingLong(LedgerId::value))
+                                        .toList()));
     }
 
     /** Calls {@code changed} soon after notes came or went. */
@@ -82,7 +91,7 @@ public final class SideRecords {
 
     private Promise<Void> change(LedgerId ledger, UnaryOperator<byte[]> change, int attempts, Loop loop) {
         String path = path(ledger);
-        return (Promise<Void>) store.getLinearizable(path, loop).thenCompose(node -> {
+        return store.getLinearizable(path, loop).thenCompose(node -> {
             byte[] data = change.apply(node == null ? new byte[0] : node.data());
             if (node != null && Arrays.equals(node.data(), data)) {
                 return Steps.nothing(loop);
@@ -95,17 +104,15 @@ public final class SideRecords {
                 }
                 return attempts > 1
                         ? change(ledger, change, attempts - 1, loop)
-                        : Steps.failed(
-                                loop,
-                                new MetaException(
-                                        Kind.BAD_VERSION,
-                                        "the note at %s changed %d times meanwhile".formatted(path, ATTEMPTS_MAX)));
+                        : loop.failed(new MetaException(
+                                Kind.BAD_VERSION,
+                                "the note at %s changed %d times meanwhile".formatted(path, ATTEMPTS_MAX)));
             });
         });
     }
 
     private Promise<WriteOutcome> create(String path, byte[] data, Loop loop) {
-        return (Promise<WriteOutcome>) writes.ensure(folder, loop)
+        return writes.ensure(folder, loop)
                 .thenCompose(
                         there -> writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop));
     }

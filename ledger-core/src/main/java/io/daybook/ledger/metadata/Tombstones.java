@@ -38,7 +38,7 @@ public final class Tombstones {
 
     /** Whether the ledger was deleted, as of some moment after the call. */
     Promise<Boolean> stands(LedgerId id, Loop loop) {
-        return (Promise<Boolean>) store.getLinearizable(path(id), loop).thenApply(node -> node != null);
+        return store.getLinearizable(path(id), loop).thenApply(node -> node != null);
     }
 
     /**
@@ -56,20 +56,19 @@ public final class Tombstones {
             operations.add(new Op.Delete(path, MetaStore.ANY_VERSION));
         }
         operations.add(new Op.Create(path, data, Mode.PERSISTENT));
-        return (Promise<Void>) writes.ensure(path.substring(0, path.lastIndexOf('/')), loop)
+        return writes.ensure(path.substring(0, path.lastIndexOf('/')), loop)
                 .thenCompose(made ->
                         writes.multi(operations, path, node -> node != null && Arrays.equals(node.data(), data), loop));
     }
 
     /** A number that changes whenever tombstones of {@code slice} (0 to {@link #SLICES} − 1) come or go; −1 if there are none; may be stale. */
     public Promise<Integer> version(int slice, Loop loop) {
-        return (Promise<Integer>)
-                store.get(parent(slice), loop).thenApply(node -> node == null ? -1 : node.childrenVersion());
+        return store.get(parent(slice), loop).thenApply(node -> node == null ? -1 : node.childrenVersion());
     }
 
     /** The ids of {@code slice}; complete or failed. */
     public Promise<long[]> ids(int slice, Loop loop) {
-        return (Promise<long[]>) store.children(parent(slice), loop)
+        return store.children(parent(slice), loop)
                 .thenApply(names -> names == null
                         ? new long[0]
                         : names.stream()
@@ -81,7 +80,7 @@ public final class Tombstones {
     /** The store's own time, by which tombstones are as old as they are: that of a node that is made for it. */
     public Promise<Long> storeMillis(Loop loop) {
         String prefix = layout.ownRoot() + "/now-";
-        return (Promise<Long>) store.create(prefix, new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop)
+        return store.create(prefix, new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop)
                 .thenCompose(path -> store.getLinearizable(path, loop)
                         .thenCompose(node -> store.delete(path, MetaStore.ANY_VERSION, loop)
                                 .thenApply(deleted -> node == null ? 0 : node.createdMillis())));
@@ -89,12 +88,11 @@ public final class Tombstones {
 
     /** Removes the tombstone of {@code id} unless it was made after {@code beforeMillis}; completes with whether there is none now. */
     public Promise<Boolean> remove(LedgerId id, long beforeMillis, Loop loop) {
-        return (Promise<Boolean>) store.getLinearizable(path(id), loop).thenCompose(node -> {
+        return store.getLinearizable(path(id), loop).thenCompose(node -> {
             if (node == null || node.createdMillis() > beforeMillis) {
                 return Steps.done(loop, node == null);
             }
-            return (Promise<Boolean>)
-                    writes.delete(path(id), node.version(), loop).thenApply(outcome -> true);
+            return writes.delete(path(id), node.version(), loop).thenApply(outcome -> true);
         });
     }
 

@@ -84,8 +84,7 @@ public final class KeptTraces {
     }
 
     private Promise<List<String>> read(LedgerId ledger) {
-        return (Promise<List<String>>)
-                records.read(ledger, loop).thenApply(data -> lines(data == null ? new byte[0] : data));
+        return records.read(ledger, loop).thenApply(data -> lines(data == null ? new byte[0] : data));
     }
 
     /** Forgets what is kept of a deleted ledger. */

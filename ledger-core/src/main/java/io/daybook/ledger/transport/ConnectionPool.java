@@ -96,7 +96,7 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         Promise<R> answered = loop.promise();
         var call = starting(new PendingCall<>(request, answer, answered, timeout.toNanos()));
         lanes(bookie).v3.call(call, request);
-        return (Promise<Traced<R>>) answered.thenApply(response -> new Traced<>(response, call.connection()));
+        return answered.thenApply(response -> new Traced<>(response, call.connection()));
     }
 
     @Override

@@ -97,7 +97,7 @@ final class TlsTransportTest extends TransportContract {
             @Override
             public Promise<Conn> connect(HostPort to, Loop loop, ConnHandler handler, Duration timeout) {
                 accepted = new CompletableFuture<>();
-                return (Promise<Conn>) client.connect(new Transport.Peer(to, "b1", true), loop, handler, timeout)
+                return client.connect(new Transport.Peer(to, "b1", true), loop, handler, timeout)
                         .thenCompose(conn -> accepted.thenApply(both -> conn));
             }
 

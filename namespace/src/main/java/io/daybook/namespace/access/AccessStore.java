@@ -53,7 +53,7 @@ public final class AccessStore {
 
     /** What is allowed now. */
     public Promise<StreamRules> read() {
-        return (Promise<StreamRules>) record().thenApply(StreamRules::of);
+        return record().thenApply(StreamRules::of);
     }
 
     /** Allows more: adds to what the principal may do there. */
@@ -197,7 +197,7 @@ public final class AccessStore {
     // ---- the node
 
     private Promise<AccessRecord> record() {
-        return (Promise<AccessRecord>) store.getLinearizable(path, loop).thenApply(AccessStore::parse);
+        return store.getLinearizable(path, loop).thenApply(AccessStore::parse);
     }
 
     private static AccessRecord parse(MetaStore.@Nullable Node node) {
@@ -209,7 +209,7 @@ public final class AccessStore {
     }
 
     private Promise<StreamRules> change(Consumer<AccessRecord.Builder> change) {
-        return (Promise<StreamRules>) written(change, Deadline.after(loop.clock(), PATIENCE), loop.promise())
+        return written(change, Deadline.after(loop.clock(), PATIENCE), loop.promise())
                 .thenApply(StreamRules::of);
     }
 

@@ -189,7 +189,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
                             }
                         },
                         null));
-        return (Promise<Void>) done.thenAccept(made -> {});
+        return done.thenAccept(made -> {});
     }
 
     @Override
@@ -215,7 +215,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 loop,
                 (server, call) -> server.delete(
                         path, expectedVersion, (rc, asked, context) -> call.answered(Replies.code(rc), null), null));
-        return (Promise<Void>) done.thenAccept(deleted -> {});
+        return done.thenAccept(deleted -> {});
     }
 
     @Override
@@ -228,7 +228,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 loop,
                 (server, call) ->
                         server.multi(all, (rc, path, context, results) -> call.answered(Replies.code(rc), null), null));
-        return (Promise<Void>) done.thenAccept(changed -> {});
+        return done.thenAccept(changed -> {});
     }
 
     @Override
