@@ -23,7 +23,7 @@ public record AppendOptions(
     public static final long NO_FENCE = -1;
 
     /** No condition; refused when queues are full. */
-    public static final AppendOptions DEFAULT = new AppendOptions(ANY_OFFSET, false);
+    public static final AppendOptions DEFAULT = new AppendOptions(ANY_OFFSET, false, NO_FENCE, null);
 
     public AppendOptions {
         if (expectedOffset < ANY_OFFSET) {
@@ -34,6 +34,12 @@ public record AppendOptions(
         }
     }
 
+    /**
+     * Creates options without a fence or a producer.
+     *
+     * @deprecated use {@link #DEFAULT} with {@link #withExpectedOffset} and {@link #withMayWait}
+     */
+    @Deprecated
     public AppendOptions(long expectedOffset, boolean mayWait) {
         this(expectedOffset, mayWait, NO_FENCE, null);
     }

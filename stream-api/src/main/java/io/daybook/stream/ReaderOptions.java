@@ -12,14 +12,25 @@ import java.util.Set;
 public record ReaderOptions(Set<Gap.Reason> skipped, boolean stored) {
 
     /** Fails at every gap. */
-    public static final ReaderOptions DEFAULT = new ReaderOptions(Set.of());
+    public static final ReaderOptions DEFAULT = new ReaderOptions(Set.of(), false);
 
     public ReaderOptions {
         skipped = Set.copyOf(skipped);
     }
 
+    /**
+     * Creates options for a reader that decodes records.
+     *
+     * @deprecated use {@link #skipping} or {@link #withSkipped}
+     */
+    @Deprecated
     public ReaderOptions(Set<Gap.Reason> skipped) {
         this(skipped, false);
+    }
+
+    /** Returns these options with other reasons for which missing records are skipped. */
+    public ReaderOptions withSkipped(Set<Gap.Reason> next) {
+        return new ReaderOptions(next, stored);
     }
 
     public ReaderOptions withStored(boolean next) {
@@ -28,6 +39,6 @@ public record ReaderOptions(Set<Gap.Reason> skipped, boolean stored) {
 
     /** Goes on without records that are gone for one of these reasons. */
     public static ReaderOptions skipping(Gap.Reason... reasons) {
-        return new ReaderOptions(Set.of(reasons));
+        return DEFAULT.withSkipped(Set.of(reasons));
     }
 }

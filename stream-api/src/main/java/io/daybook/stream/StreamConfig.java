@@ -6,7 +6,6 @@ import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.function.Consumer;
 
 /**
  * How a stream is kept; stored in its record, so that every process agrees.
@@ -46,7 +45,9 @@ public record StreamConfig(
             DataSize.gibibytes(1),
             Duration.ofHours(4),
             DataSize.mebibytes(1),
-            DataSize.mebibytes(4));
+            DataSize.mebibytes(4),
+            Retention.FOREVER,
+            false);
 
     private static final int ENSEMBLE_MAX = 64; // as for ledgers
     private static final long INITIAL_OFFSET_MAX = 1L << 62; // room for as many records again
@@ -87,7 +88,12 @@ public record StreamConfig(
                 recordSizeMax);
     }
 
-    /** A stream that keeps everything and takes appends without a fence. */
+    /**
+     * Creates a configuration that keeps all records and accepts appends without a fence.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public StreamConfig(
             Replication replication,
             DigestType digestType,
@@ -113,59 +119,53 @@ public record StreamConfig(
     }
 
     public StreamConfig withReplication(Replication next) {
-        return with(c -> c.replication = next);
+        return toBuilder().replication(next).build();
     }
 
     public StreamConfig withDigestType(DigestType next) {
-        return with(c -> c.digestType = next);
+        return toBuilder().digestType(next).build();
     }
 
     public StreamConfig withCodec(Codec next) {
-        return with(c -> c.codec = next);
+        return toBuilder().codec(next).build();
     }
 
     public StreamConfig withTxidMode(TxidMode next) {
-        return with(c -> c.txidMode = next);
+        return toBuilder().txidMode(next).build();
     }
 
     public StreamConfig withInitialOffset(long next) {
-        return with(c -> c.initialOffset = next);
+        return toBuilder().initialOffset(next).build();
     }
 
     public StreamConfig withSegmentSizeMax(DataSize next) {
-        return with(c -> c.segmentSizeMax = next);
+        return toBuilder().segmentSizeMax(next).build();
     }
 
     public StreamConfig withSegmentAgeMax(Duration next) {
-        return with(c -> c.segmentAgeMax = next);
+        return toBuilder().segmentAgeMax(next).build();
     }
 
     public StreamConfig withRetention(Retention next) {
-        return with(c -> c.retention = next);
+        return toBuilder().retention(next).build();
     }
 
     public StreamConfig withFenceRequired(boolean next) {
-        return with(c -> c.fenceRequired = next);
+        return toBuilder().fenceRequired(next).build();
     }
 
-    private StreamConfig with(Consumer<Draft> change) {
-        Draft draft = new Draft(this);
-        change.accept(draft);
-        return new StreamConfig(
-                draft.replication,
-                draft.digestType,
-                draft.codec,
-                draft.txidMode,
-                draft.initialOffset,
-                draft.segmentSizeMax,
-                draft.segmentAgeMax,
-                recordSizeMax,
-                batchSizeMax,
-                draft.retention,
-                draft.fenceRequired);
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
     }
 
-    private static final class Draft {
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link StreamConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
         private Replication replication;
         private DigestType digestType;
         private Codec codec;
@@ -173,10 +173,12 @@ public record StreamConfig(
         private long initialOffset;
         private DataSize segmentSizeMax;
         private Duration segmentAgeMax;
+        private DataSize recordSizeMax;
+        private DataSize batchSizeMax;
         private Retention retention;
         private boolean fenceRequired;
 
-        Draft(StreamConfig from) {
+        private Builder(StreamConfig from) {
             replication = from.replication;
             digestType = from.digestType;
             codec = from.codec;
@@ -184,8 +186,96 @@ public record StreamConfig(
             initialOffset = from.initialOffset;
             segmentSizeMax = from.segmentSizeMax;
             segmentAgeMax = from.segmentAgeMax;
+            recordSizeMax = from.recordSizeMax;
+            batchSizeMax = from.batchSizeMax;
             retention = from.retention;
             fenceRequired = from.fenceRequired;
+        }
+
+        /** Sets the ensemble size and quorums of the stream's ledgers. */
+        public Builder replication(Replication replication) {
+            this.replication = replication;
+            return this;
+        }
+
+        /** Sets the checksum of entries. */
+        public Builder digestType(DigestType digestType) {
+            this.digestType = digestType;
+            return this;
+        }
+
+        /** Sets the compression of batches. */
+        public Builder codec(Codec codec) {
+            this.codec = codec;
+            return this;
+        }
+
+        /** Sets who assigns transaction ids; fixed once the stream is created. */
+        public Builder txidMode(TxidMode txidMode) {
+            this.txidMode = txidMode;
+            return this;
+        }
+
+        /** Sets the offset of the first record; fixed once the stream is created. */
+        public Builder initialOffset(long initialOffset) {
+            this.initialOffset = initialOffset;
+            return this;
+        }
+
+        /** Sets the size at which a segment rolls, 64 KiB to 1 TiB. */
+        public Builder segmentSizeMax(DataSize segmentSizeMax) {
+            this.segmentSizeMax = segmentSizeMax;
+            return this;
+        }
+
+        /** Sets the age at which a segment with data rolls, 1 s to 10 years. */
+        public Builder segmentAgeMax(Duration segmentAgeMax) {
+            this.segmentAgeMax = segmentAgeMax;
+            return this;
+        }
+
+        /** Sets the maximum size of a record, 1 B to 4 MiB. */
+        public Builder recordSizeMax(DataSize recordSizeMax) {
+            this.recordSizeMax = recordSizeMax;
+            return this;
+        }
+
+        /** Sets the maximum size of a batch, from 64 KiB above the record size to 4 MiB + 64 KiB. */
+        public Builder batchSizeMax(DataSize batchSizeMax) {
+            this.batchSizeMax = batchSizeMax;
+            return this;
+        }
+
+        /** Sets how long records are kept. */
+        public Builder retention(Retention retention) {
+            this.retention = retention;
+            return this;
+        }
+
+        /** Sets whether every append must name a fence. */
+        public Builder fenceRequired(boolean fenceRequired) {
+            this.fenceRequired = fenceRequired;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public StreamConfig build() {
+            return new StreamConfig(
+                    replication,
+                    digestType,
+                    codec,
+                    txidMode,
+                    initialOffset,
+                    segmentSizeMax,
+                    segmentAgeMax,
+                    recordSizeMax,
+                    batchSizeMax,
+                    retention,
+                    fenceRequired);
         }
     }
 }

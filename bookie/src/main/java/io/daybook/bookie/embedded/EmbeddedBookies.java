@@ -91,7 +91,12 @@ public final class EmbeddedBookies implements AutoCloseable {
                     bookies >= 0 && bookies <= 100, "between 0 and 100 bookies fit into a process, not %s", bookies);
         }
 
-        /** On what bookies stand on in production. */
+        /**
+         * Creates options for bookies that use the real disk, network and metadata store.
+         *
+         * @deprecated use {@link #of} and the methods that return changed options
+         */
+        @Deprecated
         public Options(
                 int bookies,
                 @Nullable Path folder,
@@ -103,7 +108,7 @@ public final class EmbeddedBookies implements AutoCloseable {
 
         /** {@code n} bookies on free ports in a temporary folder. */
         public static Options of(int n) {
-            return new Options(n, null, 0, 0, UnaryOperator.identity());
+            return new Options(n, null, 0, 0, UnaryOperator.identity(), k -> UnaryOperator.identity());
         }
 
         public Options in(Path kept) {

@@ -25,4 +25,46 @@ public record GcConfig(Duration every, Duration absenceConfirmation) {
                 section.duration(
                         "absence-confirmation", DEFAULT.absenceConfirmation, Duration.ZERO, Duration.ofDays(30)));
     }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link GcConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private Duration every;
+        private Duration absenceConfirmation;
+
+        private Builder(GcConfig from) {
+            every = from.every;
+            absenceConfirmation = from.absenceConfirmation;
+        }
+
+        /** Sets the interval between garbage collections. */
+        public Builder every(Duration every) {
+            this.every = every;
+            return this;
+        }
+
+        /** Sets how long a ledger without a tombstone must be missing from metadata to count as deleted. */
+        public Builder absenceConfirmation(Duration absenceConfirmation) {
+            this.absenceConfirmation = absenceConfirmation;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public GcConfig build() {
+            return new GcConfig(every, absenceConfirmation);
+        }
+    }
 }

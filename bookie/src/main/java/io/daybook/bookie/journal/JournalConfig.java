@@ -46,7 +46,12 @@ public record JournalConfig(
                 groupSizeMax);
     }
 
-    /** One journal. */
+    /**
+     * Creates a configuration with a single journal.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public JournalConfig(
             Path directory, DataSize fileSizeMax, DataSize groupSizeMax, DataSize queueSizeMax, boolean direct) {
         this(directory, fileSizeMax, groupSizeMax, queueSizeMax, direct, List.of());
@@ -88,7 +93,7 @@ public record JournalConfig(
     /** The defaults, with the journal in {@code directory}. */
     public static JournalConfig in(Path directory) {
         return new JournalConfig(
-                directory, DataSize.mebibytes(512), DataSize.kibibytes(512), DataSize.mebibytes(64), true);
+                directory, DataSize.mebibytes(512), DataSize.kibibytes(512), DataSize.mebibytes(64), true, List.of());
     }
 
     /** Reads the section; {@code byDefault} is the directory if none is given. */
@@ -109,7 +114,82 @@ public record JournalConfig(
                                 "file-size-max", defaults.fileSizeMax(), DataSize.mebibytes(16), DataSize.gibibytes(8)),
                         group,
                         queue,
-                        section.bool("direct", defaults.direct()))
+                        section.bool("direct", defaults.direct()),
+                        List.of())
                 .with(directories.isEmpty() ? List.of(byDefault) : directories);
+    }
+
+    /** Returns a builder that starts from the defaults, with one journal in {@code directory}. */
+    public static Builder builder(Path directory) {
+        return in(directory).toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link JournalConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private Path directory;
+        private DataSize fileSizeMax;
+        private DataSize groupSizeMax;
+        private DataSize queueSizeMax;
+        private boolean direct;
+        private List<Path> moreDirectories;
+
+        private Builder(JournalConfig from) {
+            directory = from.directory;
+            fileSizeMax = from.fileSizeMax;
+            groupSizeMax = from.groupSizeMax;
+            queueSizeMax = from.queueSizeMax;
+            direct = from.direct;
+            moreDirectories = from.moreDirectories;
+        }
+
+        /** Sets the directory of the first journal. */
+        public Builder directory(Path directory) {
+            this.directory = directory;
+            return this;
+        }
+
+        /** Sets the maximum size of a journal file. */
+        public Builder fileSizeMax(DataSize fileSizeMax) {
+            this.fileSizeMax = fileSizeMax;
+            return this;
+        }
+
+        /** Sets the maximum number of bytes written with one sync. */
+        public Builder groupSizeMax(DataSize groupSizeMax) {
+            this.groupSizeMax = groupSizeMax;
+            return this;
+        }
+
+        /** Sets the maximum number of bytes waiting to be written. */
+        public Builder queueSizeMax(DataSize queueSizeMax) {
+            this.queueSizeMax = queueSizeMax;
+            return this;
+        }
+
+        /** Sets whether to bypass the page cache where the file system allows it. */
+        public Builder direct(boolean direct) {
+            this.direct = direct;
+            return this;
+        }
+
+        /** Sets the directories of additional journals. */
+        public Builder moreDirectories(List<Path> moreDirectories) {
+            this.moreDirectories = List.copyOf(moreDirectories);
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public JournalConfig build() {
+            return new JournalConfig(directory, fileSizeMax, groupSizeMax, queueSizeMax, direct, moreDirectories);
+        }
     }
 }

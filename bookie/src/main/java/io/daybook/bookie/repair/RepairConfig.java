@@ -32,7 +32,12 @@ public record RepairConfig(boolean enabled, Duration lostAfter, DataSize copyRat
         Check.argument(copyRate.bytes() > 0, "copy-rate is %s but must be more than 0", copyRate);
     }
 
-    /** Leaves copies where they are, however they are spread. */
+    /**
+     * Creates a configuration that does not move copies to spread them better.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public RepairConfig(boolean enabled, Duration lostAfter, DataSize copyRate) {
         this(enabled, lostAfter, copyRate, DEFAULT.spread);
     }
@@ -48,5 +53,63 @@ public record RepairConfig(boolean enabled, Duration lostAfter, DataSize copyRat
                         DataSize.kibibytes(64),
                         DataSize.gibibytes(16)),
                 section.bool("spread", DEFAULT.spread)); // on once bookies have got labels
+    }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link RepairConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private boolean enabled;
+        private Duration lostAfter;
+        private DataSize copyRate;
+        private boolean spread;
+
+        private Builder(RepairConfig from) {
+            enabled = from.enabled;
+            lostAfter = from.lostAfter;
+            copyRate = from.copyRate;
+            spread = from.spread;
+        }
+
+        /** Sets whether the bookie takes part in repairs. */
+        public Builder enabled(boolean enabled) {
+            this.enabled = enabled;
+            return this;
+        }
+
+        /** Sets how long a bookie may be unavailable before its copies are replaced. */
+        public Builder lostAfter(Duration lostAfter) {
+            this.lostAfter = lostAfter;
+            return this;
+        }
+
+        /** Sets the maximum number of bytes that the bookie copies per second. */
+        public Builder copyRate(DataSize copyRate) {
+            this.copyRate = copyRate;
+            return this;
+        }
+
+        /** Sets whether the auditor moves copies that share a zone or rack. */
+        public Builder spread(boolean spread) {
+            this.spread = spread;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public RepairConfig build() {
+            return new RepairConfig(enabled, lostAfter, copyRate, spread);
+        }
     }
 }

@@ -50,4 +50,54 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names) {
     public AdminConfig listening(int port) {
         return new AdminConfig(on, new HostPort(bind.host(), port), names);
     }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds an {@link AdminConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private boolean on;
+        private HostPort bind;
+        private List<String> names;
+
+        private Builder(AdminConfig from) {
+            on = from.on;
+            bind = from.bind;
+            names = from.names;
+        }
+
+        /** Sets whether the admin server is started. */
+        public Builder on(boolean on) {
+            this.on = on;
+            return this;
+        }
+
+        /** Sets the address to listen on; port 0 selects a free port. */
+        public Builder bind(HostPort bind) {
+            this.bind = bind;
+            return this;
+        }
+
+        /** Sets additional host names that the server accepts in requests. */
+        public Builder names(List<String> names) {
+            this.names = List.copyOf(names);
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a host name is empty
+         */
+        public AdminConfig build() {
+            return new AdminConfig(on, bind, names);
+        }
+    }
 }

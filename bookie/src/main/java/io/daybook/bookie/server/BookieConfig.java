@@ -65,19 +65,22 @@ public record BookieConfig(
     private static final DataSize MEMORY_MIN = DataSize.mebibytes(32);
     private static final DataSize FRAME_SIZE_MAX = DataSize.mebibytes(5);
     private static final int LOOPS_MAX = 64;
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
-    // how the memory is divided, in percent; the rest is what the buffers of requests take beyond their bytes
-    private static final int WRITE_CACHES = 40;
-    private static final int READ_CACHES = 15;
-    private static final int REQUESTS = 15;
-    private static final int INDEX = 15;
+    // The share of the memory that requests may hold. StorageConfig has the shares of the caches.
+    private static final int REQUESTS_PERCENT = 15;
 
     public BookieConfig {
         Check.argument(loops > 0 && loops <= LOOPS_MAX, "loops is %s but must be between 1 and %s", loops, LOOPS_MAX);
         Check.argument(memory.compareTo(MEMORY_MIN) >= 0, "memory is %s but must be at least %s", memory, MEMORY_MIN);
     }
 
-    /** In clear, for everybody. */
+    /**
+     * Creates a configuration without encryption or access control.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public BookieConfig(
             HostPort bind,
             String advertised,
@@ -117,7 +120,12 @@ public record BookieConfig(
                 SecurityConfig.OPEN);
     }
 
-    /** With an admin server as it is by default. */
+    /**
+     * Creates a configuration with the default admin server and security.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public BookieConfig(
             HostPort bind,
             String advertised,
@@ -155,7 +163,12 @@ public record BookieConfig(
                 AdminConfig.DEFAULT);
     }
 
-    /** With repair as it is by default. */
+    /**
+     * Creates a configuration with the default repair, admin server and security.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public BookieConfig(
             HostPort bind,
             String advertised,
@@ -191,7 +204,12 @@ public record BookieConfig(
                 RepairConfig.DEFAULT);
     }
 
-    /** With garbage collection as it is by default. */
+    /**
+     * Creates a configuration with the default garbage collection, repair, admin server and security.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public BookieConfig(
             HostPort bind,
             String advertised,
@@ -238,22 +256,18 @@ public record BookieConfig(
                 defaultLoops(),
                 MEMORY,
                 metadata,
-                Duration.ofSeconds(10),
+                SESSION_TIMEOUT,
                 JournalConfig.in(folder.resolve("journal")),
                 defaultStorage(List.of(folder.resolve("data")), MEMORY),
-                Labels.NONE);
+                Labels.NONE,
+                GcConfig.DEFAULT,
+                RepairConfig.DEFAULT,
+                AdminConfig.DEFAULT,
+                SecurityConfig.OPEN);
     }
 
     private static StorageConfig defaultStorage(List<Path> directories, DataSize memory) {
-        DataSize readCache = percent(memory, READ_CACHES);
-        return new StorageConfig(
-                directories,
-                percent(memory, WRITE_CACHES),
-                readCache,
-                readCache.compareTo(DataSize.mebibytes(1)) < 0 ? readCache : DataSize.mebibytes(1),
-                percent(memory, INDEX),
-                DataSize.gibibytes(1),
-                Duration.ofSeconds(60));
+        return StorageConfig.builder(directories, memory).build();
     }
 
     /** Reads a whole configuration; problems are recorded in the sections. {@code root} is the top of the file. */
@@ -263,12 +277,13 @@ public record BookieConfig(
         Path folder = bookie.path("folder", Path.of("daybook-data"));
         String bind = bookie.text("bind", "127.0.0.1");
         JournalConfig journal = JournalConfig.from(bookie.section("journal"), folder.resolve("journal"));
+        StorageConfig defaults = defaultStorage(List.of(folder.resolve("data")), memory);
         StorageConfig storage = StorageConfig.from(
                 bookie.section("storage"),
                 folder.resolve("data"),
-                percent(memory, WRITE_CACHES),
-                percent(memory, READ_CACHES),
-                percent(memory, INDEX));
+                defaults.writeCache(),
+                defaults.readCache(),
+                defaults.indexCache());
         Labels labels = labels(bookie);
         ConfigSection metadata = root.section("metadata");
         return new BookieConfig(
@@ -282,8 +297,7 @@ public record BookieConfig(
                 loops(bookie, journal.directories().size()),
                 memory,
                 uri(metadata),
-                metadata.duration(
-                        "session-timeout", Duration.ofSeconds(10), Duration.ofSeconds(1), Duration.ofMinutes(5)),
+                metadata.duration("session-timeout", SESSION_TIMEOUT, Duration.ofSeconds(1), Duration.ofMinutes(5)),
                 journal,
                 storage,
                 labels,
@@ -357,7 +371,7 @@ public record BookieConfig(
 
     /** What requests and answers may hold: no more than the journal may queue, if that is enough for two frames. */
     public ServerLimits limits() {
-        DataSize share = percent(memory, REQUESTS);
+        DataSize share = percent(memory, REQUESTS_PERCENT);
         DataSize queue = journal.queueSizeMax();
         return ServerLimits.within(share.compareTo(queue) < 0 ? share : queue, frameSizeTaken());
     }
@@ -390,141 +404,281 @@ public record BookieConfig(
 
     /** This configuration with other switches. */
     public BookieConfig with(boolean checkFirstTouch, boolean startReadOnly) {
-        return with(bind, advertised, id, checkFirstTouch, startReadOnly, memory, sessionTimeout, storage);
+        return toBuilder()
+                .firstTouchCheck(checkFirstTouch)
+                .readOnly(startReadOnly)
+                .build();
     }
 
     /** This configuration with another host to listen on and to be reached under. */
     public BookieConfig withHost(String host) {
-        HostPort other = new HostPort(host, bind.port());
-        return with(other, host, id, firstTouchCheck, readOnly, memory, sessionTimeout, storage);
+        return toBuilder()
+                .bind(new HostPort(host, bind.port()))
+                .advertised(host)
+                .build();
     }
 
     /** This configuration with a name of its own, which does not depend on the address. */
     public BookieConfig withId(BookieId name) {
-        return with(bind, advertised, name, firstTouchCheck, readOnly, memory, sessionTimeout, storage);
+        return toBuilder().id(name).build();
     }
 
     /** This configuration with another session time-out. */
     public BookieConfig withSessionTimeout(Duration timeout) {
-        return with(bind, advertised, id, firstTouchCheck, readOnly, memory, timeout, storage);
+        return toBuilder().sessionTimeout(timeout).build();
     }
 
     /** This configuration with another bound for caches and queues; sections keep their sizes. */
     public BookieConfig withMemory(DataSize other) {
         StorageConfig divided = defaultStorage(storage.directories(), other);
-        StorageConfig resized = new StorageConfig(
-                storage.directories(),
-                divided.writeCache(),
-                divided.readCache(),
-                storage.readAhead().compareTo(divided.readCache()) < 0 ? storage.readAhead() : divided.readCache(),
-                divided.indexCache(),
-                storage.fileSizeMax(),
-                storage.flushInterval());
-        return with(bind, advertised, id, firstTouchCheck, readOnly, other, sessionTimeout, resized);
+        StorageConfig resized = storage.toBuilder()
+                .writeCache(divided.writeCache())
+                .readCache(divided.readCache())
+                .readAhead(
+                        storage.readAhead().compareTo(divided.readCache()) < 0
+                                ? storage.readAhead()
+                                : divided.readCache())
+                .indexCache(divided.indexCache())
+                .build();
+        return toBuilder().memory(other).storage(resized).build();
     }
 
     /** This configuration for a bookie that was at {@code address} and goes on there with these storage directories alone: what others had is lost. */
     public BookieConfig goingOn(HostPort address, List<Path> directories) {
-        return new BookieConfig(
-                new HostPort(bind.host(), address.port()),
-                advertised,
-                id,
-                frameSizeMax,
-                firstTouchCheck,
-                readOnly,
-                true,
-                loops,
-                memory,
-                metadata,
-                sessionTimeout,
-                journal,
-                storage.with(directories),
-                labels,
-                gc,
-                repair,
-                admin,
-                security);
+        return toBuilder()
+                .bind(new HostPort(bind.host(), address.port()))
+                .lossAccepted(true)
+                .storage(storage.with(directories))
+                .build();
     }
 
     /** This configuration with another part in repairs. */
     public BookieConfig withRepair(RepairConfig other) {
-        return with(journal, gc, other, admin, security);
+        return toBuilder().repair(other).build();
     }
 
     /** This configuration with another admin server. */
     public BookieConfig withAdmin(AdminConfig other) {
-        return with(journal, gc, repair, other, security);
+        return toBuilder().admin(other).build();
     }
 
     /** This configuration with other rules for who may talk to the bookie. */
     public BookieConfig withSecurity(SecurityConfig other) {
-        return with(journal, gc, repair, admin, other);
+        return toBuilder().security(other).build();
     }
 
     /** This configuration with other times for garbage. */
     public BookieConfig withGc(GcConfig other) {
-        return with(journal, other, repair, admin, security);
+        return toBuilder().gc(other).build();
     }
 
     /** This configuration with another journal. */
     public BookieConfig withJournal(JournalConfig other) {
-        return with(other, gc, repair, admin, security);
+        return toBuilder().journal(other).build();
     }
 
-    private BookieConfig with(
-            JournalConfig newJournal,
-            GcConfig newGc,
-            RepairConfig newRepair,
-            AdminConfig newAdmin,
-            SecurityConfig newSecurity) {
-        return new BookieConfig(
-                bind,
-                advertised,
-                id,
-                frameSizeMax,
-                firstTouchCheck,
-                readOnly,
-                lossAccepted,
-                loops,
-                memory,
-                metadata,
-                sessionTimeout,
-                newJournal,
-                storage,
-                labels,
-                newGc,
-                newRepair,
-                newAdmin,
-                newSecurity);
+    /**
+     * Returns a builder that starts from the defaults: the bookie listens on 127.0.0.1:3181 and has 256 MiB of memory.
+     *
+     * <p>Unless they are set, three values follow others, as in a configuration file: the advertised host is the bind
+     * host, the caches are sized from the memory, and there are at least as many loops as journals. A builder from
+     * {@link #toBuilder} keeps these values instead.
+     *
+     * @param folder the parent of the journal and data directories
+     * @param metadata the location of the cluster's metadata
+     */
+    public static Builder builder(Path folder, MetadataUri metadata) {
+        Builder builder = in(folder, metadata, PORT).toBuilder();
+        builder.advertised = null;
+        builder.loops = null;
+        builder.storage = null;
+        return builder;
     }
 
-    private BookieConfig with(
-            HostPort newBind,
-            String newAdvertised,
-            @Nullable BookieId newId,
-            boolean newFirstTouchCheck,
-            boolean newReadOnly,
-            DataSize newMemory,
-            Duration newSessionTimeout,
-            StorageConfig newStorage) {
-        return new BookieConfig(
-                newBind,
-                newAdvertised,
-                newId,
-                frameSizeMax,
-                newFirstTouchCheck,
-                newReadOnly,
-                lossAccepted,
-                loops,
-                newMemory,
-                metadata,
-                newSessionTimeout,
-                journal,
-                newStorage,
-                labels,
-                gc,
-                repair,
-                admin,
-                security);
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link BookieConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private HostPort bind;
+        private @Nullable String advertised;
+        private @Nullable BookieId id;
+        private DataSize frameSizeMax;
+        private boolean firstTouchCheck;
+        private boolean readOnly;
+        private boolean lossAccepted;
+        private @Nullable Integer loops;
+        private DataSize memory;
+        private MetadataUri metadata;
+        private Duration sessionTimeout;
+        private JournalConfig journal;
+        private @Nullable StorageConfig storage;
+        private Labels labels;
+        private GcConfig gc;
+        private RepairConfig repair;
+        private AdminConfig admin;
+        private SecurityConfig security;
+        private final List<Path> dataDirectories;
+
+        private Builder(BookieConfig from) {
+            bind = from.bind;
+            advertised = from.advertised;
+            id = from.id;
+            frameSizeMax = from.frameSizeMax;
+            firstTouchCheck = from.firstTouchCheck;
+            readOnly = from.readOnly;
+            lossAccepted = from.lossAccepted;
+            loops = from.loops;
+            memory = from.memory;
+            metadata = from.metadata;
+            sessionTimeout = from.sessionTimeout;
+            journal = from.journal;
+            storage = from.storage;
+            labels = from.labels;
+            gc = from.gc;
+            repair = from.repair;
+            admin = from.admin;
+            security = from.security;
+            dataDirectories = from.storage.directories();
+        }
+
+        /** Sets the address to listen on; port 0 selects a free port. */
+        public Builder bind(HostPort bind) {
+            this.bind = bind;
+            return this;
+        }
+
+        /** Sets the host under which clients reach the bookie. */
+        public Builder advertised(String advertised) {
+            this.advertised = advertised;
+            return this;
+        }
+
+        /** Sets the bookie's id, or null to use the id stored in its directories or a new one. */
+        public Builder id(@Nullable BookieId id) {
+            this.id = id;
+            return this;
+        }
+
+        /** Sets the maximum size of a frame. */
+        public Builder frameSizeMax(DataSize frameSizeMax) {
+            this.frameSizeMax = frameSizeMax;
+            return this;
+        }
+
+        /** Sets whether the bookie looks a ledger up in metadata before it stores the first entry. */
+        public Builder firstTouchCheck(boolean firstTouchCheck) {
+            this.firstTouchCheck = firstTouchCheck;
+            return this;
+        }
+
+        /** Sets whether the bookie starts in read-only mode. */
+        public Builder readOnly(boolean readOnly) {
+            this.readOnly = readOnly;
+            return this;
+        }
+
+        /** Sets whether the bookie may start although its directories have lost data. */
+        public Builder lossAccepted(boolean lossAccepted) {
+            this.lossAccepted = lossAccepted;
+            return this;
+        }
+
+        /** Sets the number of threads that own connections and ledgers. */
+        public Builder loops(int loops) {
+            this.loops = loops;
+            return this;
+        }
+
+        /** Sets the off-heap memory of caches and queues together. */
+        public Builder memory(DataSize memory) {
+            this.memory = memory;
+            return this;
+        }
+
+        /** Sets the location of the cluster's metadata. */
+        public Builder metadata(MetadataUri metadata) {
+            this.metadata = metadata;
+            return this;
+        }
+
+        /** Sets the timeout of the session with the metadata store. */
+        public Builder sessionTimeout(Duration sessionTimeout) {
+            this.sessionTimeout = sessionTimeout;
+            return this;
+        }
+
+        /** Sets the configuration of the journals. */
+        public Builder journal(JournalConfig journal) {
+            this.journal = journal;
+            return this;
+        }
+
+        /** Sets the configuration of entry logs, index and caches. */
+        public Builder storage(StorageConfig storage) {
+            this.storage = storage;
+            return this;
+        }
+
+        /** Sets the labels that describe the bookie's location. */
+        public Builder labels(Labels labels) {
+            this.labels = labels;
+            return this;
+        }
+
+        /** Sets the configuration of garbage collection. */
+        public Builder gc(GcConfig gc) {
+            this.gc = gc;
+            return this;
+        }
+
+        /** Sets the configuration of repair. */
+        public Builder repair(RepairConfig repair) {
+            this.repair = repair;
+            return this;
+        }
+
+        /** Sets the configuration of the admin server. */
+        public Builder admin(AdminConfig admin) {
+            this.admin = admin;
+            return this;
+        }
+
+        /** Sets the configuration of encryption and access control. */
+        public Builder security(SecurityConfig security) {
+            this.security = security;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public BookieConfig build() {
+            return new BookieConfig(
+                    bind,
+                    advertised == null ? bind.host() : advertised,
+                    id,
+                    frameSizeMax,
+                    firstTouchCheck,
+                    readOnly,
+                    lossAccepted,
+                    loops == null
+                            ? Math.max(defaultLoops(), journal.directories().size())
+                            : loops,
+                    memory,
+                    metadata,
+                    sessionTimeout,
+                    journal,
+                    storage == null ? defaultStorage(dataDirectories, memory) : storage,
+                    labels,
+                    gc,
+                    repair,
+                    admin,
+                    security);
+        }
     }
 }

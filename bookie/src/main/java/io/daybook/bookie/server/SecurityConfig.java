@@ -48,4 +48,58 @@ public record SecurityConfig(
     public boolean provesClients() {
         return tls.mode() == TlsMode.REQUIRED || accessRules != null || accessProvider != null;
     }
+
+    /** Returns a builder that starts from {@link #OPEN}. */
+    public static Builder builder() {
+        return OPEN.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link SecurityConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private TlsSettings tls;
+        private @Nullable Path accessRules;
+        private @Nullable String accessProvider;
+        private boolean unsafePlaintext;
+
+        private Builder(SecurityConfig from) {
+            tls = from.tls;
+            accessRules = from.accessRules;
+            accessProvider = from.accessProvider;
+            unsafePlaintext = from.unsafePlaintext;
+        }
+
+        /** Sets the encryption of incoming and outgoing connections. */
+        public Builder tls(TlsSettings tls) {
+            this.tls = tls;
+            return this;
+        }
+
+        /** Sets the file of access rules, or null for the default rules. */
+        public Builder accessRules(@Nullable Path accessRules) {
+            this.accessRules = accessRules;
+            return this;
+        }
+
+        /** Sets the name of the authentication provider, or null to accept certificates only. */
+        public Builder accessProvider(@Nullable String accessProvider) {
+            this.accessProvider = accessProvider;
+            return this;
+        }
+
+        /** Sets whether other machines may connect without authentication. */
+        public Builder unsafePlaintext(boolean unsafePlaintext) {
+            this.unsafePlaintext = unsafePlaintext;
+            return this;
+        }
+
+        /** Returns the configuration. The builder can be used again. */
+        public SecurityConfig build() {
+            return new SecurityConfig(tls, accessRules, accessProvider, unsafePlaintext);
+        }
+    }
 }

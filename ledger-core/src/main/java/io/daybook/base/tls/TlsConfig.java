@@ -83,4 +83,70 @@ public record TlsConfig(
                 || file.equals(key)
                 || (file.equals(certificate) && (key == null || TlsFiles.isPkcs12(file)));
     }
+
+    /** Returns a builder that starts without any file and accepts TLS 1.3 only. */
+    public static Builder builder() {
+        return new TlsConfig(null, null, null, null, false).toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link TlsConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private @Nullable Path certificate;
+        private @Nullable Path key;
+        private @Nullable Path authorities;
+        private @Nullable Path password;
+        private boolean oldVersions;
+
+        private Builder(TlsConfig from) {
+            certificate = from.certificate;
+            key = from.key;
+            authorities = from.authorities;
+            password = from.password;
+            oldVersions = from.oldVersions;
+        }
+
+        /** Sets the file with this process's certificate chain, or null to present none. */
+        public Builder certificate(@Nullable Path certificate) {
+            this.certificate = certificate;
+            return this;
+        }
+
+        /** Sets the file with the private key, or null if the certificate file contains it. */
+        public Builder key(@Nullable Path key) {
+            this.key = key;
+            return this;
+        }
+
+        /** Sets the file with the trusted certificate authorities, or null to trust no peer. */
+        public Builder authorities(@Nullable Path authorities) {
+            this.authorities = authorities;
+            return this;
+        }
+
+        /** Sets the file with the password of the PKCS12 files, or null for an empty password. */
+        public Builder password(@Nullable Path password) {
+            this.password = password;
+            return this;
+        }
+
+        /** Sets whether TLS 1.2 is accepted as well as TLS 1.3. */
+        public Builder oldVersions(boolean oldVersions) {
+            this.oldVersions = oldVersions;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if there is a key but no certificate
+         */
+        public TlsConfig build() {
+            return new TlsConfig(certificate, key, authorities, password, oldVersions);
+        }
+    }
 }

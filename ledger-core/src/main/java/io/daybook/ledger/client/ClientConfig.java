@@ -58,7 +58,9 @@ public record ClientConfig(
             Duration.ofSeconds(30),
             32,
             DataSize.mebibytes(5),
-            Wire.V2);
+            Wire.V2,
+            PlacementConfig.DEFAULT,
+            TlsSettings.OFF);
 
     public ClientConfig {
         checkWait("add-timeout", addTimeout);
@@ -87,7 +89,12 @@ public record ClientConfig(
                 wait);
     }
 
-    /** A configuration without TLS. */
+    /**
+     * Creates a configuration without TLS.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public ClientConfig(
             Duration addTimeout,
             Duration readTimeout,
@@ -117,7 +124,12 @@ public record ClientConfig(
                 TlsSettings.OFF);
     }
 
-    /** A configuration that puts ledgers on any bookies, without TLS. */
+    /**
+     * Creates a configuration with random placement and without TLS.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public ClientConfig(
             Duration addTimeout,
             Duration readTimeout,
@@ -187,29 +199,12 @@ public record ClientConfig(
 
     /** This configuration with another way to choose bookies. */
     public ClientConfig withPlacement(PlacementConfig other) {
-        return with(other, tls);
+        return toBuilder().placement(other).build();
     }
 
     /** This configuration with other encryption. */
     public ClientConfig withTls(TlsSettings other) {
-        return with(placement, other);
-    }
-
-    private ClientConfig with(PlacementConfig newPlacement, TlsSettings newTls) {
-        return new ClientConfig(
-                addTimeout,
-                readTimeout,
-                windowEntries,
-                windowSize,
-                bookieBudget,
-                readAhead,
-                hedgeDelay,
-                quarantine,
-                ensembleChangesMax,
-                frameSizeMax,
-                wire,
-                newPlacement,
-                newTls);
+        return toBuilder().tls(other).build();
     }
 
     @Override
@@ -226,5 +221,148 @@ public record ClientConfig(
     public enum Wire {
         V2,
         V3
+    }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link ClientConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private Duration addTimeout;
+        private Duration readTimeout;
+        private int windowEntries;
+        private DataSize windowSize;
+        private DataSize bookieBudget;
+        private DataSize readAhead;
+        private Duration hedgeDelay;
+        private Duration quarantine;
+        private int ensembleChangesMax;
+        private DataSize frameSizeMax;
+        private Wire wire;
+        private PlacementConfig placement;
+        private TlsSettings tls;
+
+        private Builder(ClientConfig from) {
+            addTimeout = from.addTimeout;
+            readTimeout = from.readTimeout;
+            windowEntries = from.windowEntries;
+            windowSize = from.windowSize;
+            bookieBudget = from.bookieBudget;
+            readAhead = from.readAhead;
+            hedgeDelay = from.hedgeDelay;
+            quarantine = from.quarantine;
+            ensembleChangesMax = from.ensembleChangesMax;
+            frameSizeMax = from.frameSizeMax;
+            wire = from.wire;
+            placement = from.placement;
+            tls = from.tls;
+        }
+
+        /** Sets how long a bookie may take to acknowledge an entry. */
+        public Builder addTimeout(Duration addTimeout) {
+            this.addTimeout = addTimeout;
+            return this;
+        }
+
+        /** Sets how long a bookie may take to respond to a read. */
+        public Builder readTimeout(Duration readTimeout) {
+            this.readTimeout = readTimeout;
+            return this;
+        }
+
+        /** Sets the maximum number of entries in flight per writer. */
+        public Builder windowEntries(int windowEntries) {
+            this.windowEntries = windowEntries;
+            return this;
+        }
+
+        /** Sets the maximum number of bytes in flight per writer. */
+        public Builder windowSize(DataSize windowSize) {
+            this.windowSize = windowSize;
+            return this;
+        }
+
+        /** Sets how many bytes a bookie may lag behind its ensemble before a writer continues without it. */
+        public Builder bookieBudget(DataSize bookieBudget) {
+            this.bookieBudget = bookieBudget;
+            return this;
+        }
+
+        /** Sets the maximum number of bytes in flight per range read. */
+        public Builder readAhead(DataSize readAhead) {
+            this.readAhead = readAhead;
+            return this;
+        }
+
+        /** Sets how long a read waits for one bookie before it is also sent to another. */
+        public Builder hedgeDelay(Duration hedgeDelay) {
+            this.hedgeDelay = hedgeDelay;
+            return this;
+        }
+
+        /** Sets how long a failed bookie is excluded from new fragments. */
+        public Builder quarantine(Duration quarantine) {
+            this.quarantine = quarantine;
+            return this;
+        }
+
+        /** Sets the number of ensemble changes after which a writer seals its ledger. */
+        public Builder ensembleChangesMax(int ensembleChangesMax) {
+            this.ensembleChangesMax = ensembleChangesMax;
+            return this;
+        }
+
+        /** Sets the largest frame that the bookies accept. */
+        public Builder frameSizeMax(DataSize frameSizeMax) {
+            this.frameSizeMax = frameSizeMax;
+            return this;
+        }
+
+        /** Sets the wire format of adds and reads. */
+        public Builder wire(Wire wire) {
+            this.wire = wire;
+            return this;
+        }
+
+        /** Sets how bookies are chosen for a ledger. */
+        public Builder placement(PlacementConfig placement) {
+            this.placement = placement;
+            return this;
+        }
+
+        /** Sets the encryption of connections to bookies. */
+        public Builder tls(TlsSettings tls) {
+            this.tls = tls;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public ClientConfig build() {
+            return new ClientConfig(
+                    addTimeout,
+                    readTimeout,
+                    windowEntries,
+                    windowSize,
+                    bookieBudget,
+                    readAhead,
+                    hedgeDelay,
+                    quarantine,
+                    ensembleChangesMax,
+                    frameSizeMax,
+                    wire,
+                    placement,
+                    tls);
+        }
     }
 }

@@ -68,4 +68,54 @@ public record PlacementConfig(Policy policy, Strictness strictness, int domainsM
         RACK_AWARE,
         ZONE_AWARE
     }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link PlacementConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private Policy policy;
+        private Strictness strictness;
+        private int domainsMin;
+
+        private Builder(PlacementConfig from) {
+            policy = from.policy;
+            strictness = from.strictness;
+            domainsMin = from.domainsMin;
+        }
+
+        /** Sets the failure domains that copies are spread over. */
+        public Builder policy(Policy policy) {
+            this.policy = policy;
+            return this;
+        }
+
+        /** Sets whether a placement that spans too few domains is refused. */
+        public Builder strictness(Strictness strictness) {
+            this.strictness = strictness;
+            return this;
+        }
+
+        /** Sets the number of racks or zones that each write set must span. */
+        public Builder domainsMin(int domainsMin) {
+            this.domainsMin = domainsMin;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public PlacementConfig build() {
+            return new PlacementConfig(policy, strictness, domainsMin);
+        }
+    }
 }

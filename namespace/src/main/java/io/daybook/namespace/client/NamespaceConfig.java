@@ -31,7 +31,14 @@ public record NamespaceConfig(
 
     /** {@code /daybook/default}. */
     public static final NamespaceConfig DEFAULT = new NamespaceConfig(
-            "/daybook", "default", "unnamed", WriterConfig.DEFAULT, ReaderConfig.DEFAULT, Duration.ofSeconds(30));
+            "/daybook",
+            "default",
+            "unnamed",
+            WriterConfig.DEFAULT,
+            ReaderConfig.DEFAULT,
+            Duration.ofSeconds(30),
+            StreamNodes.SEGMENTS_MAX,
+            "");
 
     public NamespaceConfig {
         Objects.requireNonNull(streamRoot, "a namespace needs the root of streams, such as /daybook");
@@ -44,7 +51,12 @@ public record NamespaceConfig(
         Check.argument(recordSegmentsMax >= 4, "a record that lists %s segments is too short", recordSegmentsMax);
     }
 
-    /** Without an answer for operators. */
+    /**
+     * Creates a configuration without an admin address.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public NamespaceConfig(
             String streamRoot,
             String namespace,
@@ -56,7 +68,12 @@ public record NamespaceConfig(
         this(streamRoot, namespace, address, writer, reader, openTimeout, recordSegmentsMax, "");
     }
 
-    /** With records of the usual length. */
+    /**
+     * Creates a configuration with the default number of segments per record and without an admin address.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public NamespaceConfig(
             String streamRoot,
             String namespace,
@@ -68,36 +85,121 @@ public record NamespaceConfig(
     }
 
     public NamespaceConfig withStreamRoot(String next) {
-        return new NamespaceConfig(
-                next, namespace, address, writer, reader, openTimeout, recordSegmentsMax, adminAddress);
+        return toBuilder().streamRoot(next).build();
     }
 
     public NamespaceConfig withNamespace(String next) {
-        return new NamespaceConfig(
-                streamRoot, next, address, writer, reader, openTimeout, recordSegmentsMax, adminAddress);
+        return toBuilder().namespace(next).build();
     }
 
     public NamespaceConfig withAddress(String next) {
-        return new NamespaceConfig(
-                streamRoot, namespace, next, writer, reader, openTimeout, recordSegmentsMax, adminAddress);
+        return toBuilder().address(next).build();
     }
 
     public NamespaceConfig withWriter(WriterConfig next) {
-        return new NamespaceConfig(
-                streamRoot, namespace, address, next, reader, openTimeout, recordSegmentsMax, adminAddress);
+        return toBuilder().writer(next).build();
     }
 
     public NamespaceConfig withReader(ReaderConfig next) {
-        return new NamespaceConfig(
-                streamRoot, namespace, address, writer, next, openTimeout, recordSegmentsMax, adminAddress);
+        return toBuilder().reader(next).build();
     }
 
     public NamespaceConfig withRecordSegmentsMax(int next) {
-        return new NamespaceConfig(streamRoot, namespace, address, writer, reader, openTimeout, next, adminAddress);
+        return toBuilder().recordSegmentsMax(next).build();
     }
 
     public NamespaceConfig withAdminAddress(String next) {
-        return new NamespaceConfig(
-                streamRoot, namespace, address, writer, reader, openTimeout, recordSegmentsMax, next);
+        return toBuilder().adminAddress(next).build();
+    }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link NamespaceConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private String streamRoot;
+        private String namespace;
+        private String address;
+        private WriterConfig writer;
+        private ReaderConfig reader;
+        private Duration openTimeout;
+        private int recordSegmentsMax;
+        private String adminAddress;
+
+        private Builder(NamespaceConfig from) {
+            streamRoot = from.streamRoot;
+            namespace = from.namespace;
+            address = from.address;
+            writer = from.writer;
+            reader = from.reader;
+            openTimeout = from.openTimeout;
+            recordSegmentsMax = from.recordSegmentsMax;
+            adminAddress = from.adminAddress;
+        }
+
+        /** Sets the path in the metadata store below which namespaces are stored. */
+        public Builder streamRoot(String streamRoot) {
+            this.streamRoot = streamRoot;
+            return this;
+        }
+
+        /** Sets the name of the namespace. */
+        public Builder namespace(String namespace) {
+            this.namespace = namespace;
+            return this;
+        }
+
+        /** Sets the address that other processes see when this process owns a stream. */
+        public Builder address(String address) {
+            this.address = address;
+            return this;
+        }
+
+        /** Sets how streams are written. */
+        public Builder writer(WriterConfig writer) {
+            this.writer = writer;
+            return this;
+        }
+
+        /** Sets how streams are read. */
+        public Builder reader(ReaderConfig reader) {
+            this.reader = reader;
+            return this;
+        }
+
+        /** Sets how long opening the namespace waits for the metadata store. */
+        public Builder openTimeout(Duration openTimeout) {
+            this.openTimeout = openTimeout;
+            return this;
+        }
+
+        /** Sets how many segments a stream's metadata lists before the older half moves to a page. */
+        public Builder recordSegmentsMax(int recordSegmentsMax) {
+            this.recordSegmentsMax = recordSegmentsMax;
+            return this;
+        }
+
+        /** Sets the host and port of this process's admin server, or an empty string if it has none. */
+        public Builder adminAddress(String adminAddress) {
+            this.adminAddress = adminAddress;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public NamespaceConfig build() {
+            return new NamespaceConfig(
+                    streamRoot, namespace, address, writer, reader, openTimeout, recordSegmentsMax, adminAddress);
+        }
     }
 }

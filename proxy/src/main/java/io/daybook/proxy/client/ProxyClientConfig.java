@@ -69,4 +69,42 @@ public record ProxyClientConfig(
                 tokenFile == null ? () -> null : new TokenFile(tokenFile, SystemClock.INSTANCE);
         return tls == null ? ProxyLinks.plain(token) : ProxyLinks.over(ProxyTls.open(tls), token);
     }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link ProxyClientConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private @Nullable Path tokenFile;
+        private @Nullable TlsConfig tls;
+
+        private Builder(ProxyClientConfig from) {
+            tokenFile = from.tokenFile;
+            tls = from.tls;
+        }
+
+        /** Sets the file with the token that is sent with each request, or null to send none. */
+        public Builder tokenFile(@Nullable Path tokenFile) {
+            this.tokenFile = tokenFile;
+            return this;
+        }
+
+        /** Sets the certificates for connections to proxies, or null for plaintext. */
+        public Builder tls(@Nullable TlsConfig tls) {
+            this.tls = tls;
+            return this;
+        }
+
+        /** Returns the configuration. The builder can be used again. */
+        public ProxyClientConfig build() {
+            return new ProxyClientConfig(tokenFile, tls);
+        }
+    }
 }

@@ -29,15 +29,30 @@ public record ProxyConfig(
     static final Set<String> ANY_HOST = Set.of("0.0.0.0", "::", "[::]");
 
     /** On any free loopback port. */
-    public static final ProxyConfig DEFAULT =
-            new ProxyConfig(new HostPort("127.0.0.1", 0), "127.0.0.1", Limits.idle(Duration.ofMinutes(10)));
+    public static final ProxyConfig DEFAULT = new ProxyConfig(
+            new HostPort("127.0.0.1", 0),
+            "127.0.0.1",
+            Limits.idle(Duration.ofMinutes(10)),
+            AccessConfig.NONE,
+            ServerTls.OFF,
+            AdminSettings.DEFAULT);
 
-    /** Open to all. */
+    /**
+     * Creates a configuration without authentication or TLS.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public ProxyConfig(HostPort bind, String advertised, Limits limits) {
         this(bind, advertised, limits, AccessConfig.NONE, ServerTls.OFF, AdminSettings.DEFAULT);
     }
 
-    /** Without limits but that of time: {@link Limits#idleRelease}. */
+    /**
+     * Creates a configuration without authentication, TLS or rate limits.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public ProxyConfig(HostPort bind, String advertised, Duration idleRelease) {
         this(bind, advertised, Limits.idle(idleRelease));
     }
@@ -130,5 +145,75 @@ public record ProxyConfig(
                 access,
                 tls,
                 admin);
+    }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link ProxyConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private HostPort bind;
+        private String advertised;
+        private Limits limits;
+        private AccessConfig access;
+        private ServerTls tls;
+        private AdminSettings admin;
+
+        private Builder(ProxyConfig from) {
+            bind = from.bind;
+            advertised = from.advertised;
+            limits = from.limits;
+            access = from.access;
+            tls = from.tls;
+            admin = from.admin;
+        }
+
+        /** Sets the address to listen on; port 0 selects a free port. */
+        public Builder bind(HostPort bind) {
+            this.bind = bind;
+            return this;
+        }
+
+        /** Sets the host under which other processes reach the proxy. */
+        public Builder advertised(String advertised) {
+            this.advertised = advertised;
+            return this;
+        }
+
+        /** Sets the idle timeout and the rate limits of streams. */
+        public Builder limits(Limits limits) {
+            this.limits = limits;
+            return this;
+        }
+
+        /** Sets which tokens the proxy accepts. */
+        public Builder access(AccessConfig access) {
+            this.access = access;
+            return this;
+        }
+
+        /** Sets the encryption of connections. */
+        public Builder tls(ServerTls tls) {
+            this.tls = tls;
+            return this;
+        }
+
+        /** Sets the configuration of the admin server. */
+        public Builder admin(AdminSettings admin) {
+            this.admin = admin;
+            return this;
+        }
+
+        /** Returns the configuration. The builder can be used again. */
+        public ProxyConfig build() {
+            return new ProxyConfig(bind, advertised, limits, access, tls, admin);
+        }
     }
 }

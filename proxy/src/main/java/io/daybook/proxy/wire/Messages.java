@@ -211,7 +211,7 @@ public final class Messages {
     public static ReaderOptions skipping(List<io.daybook.proxy.proto.Gap.Reason> reasons) {
         Set<Gap.Reason> skipped = EnumSet.noneOf(Gap.Reason.class);
         reasons.forEach(reason -> skipped.add(reason(reason)));
-        return new ReaderOptions(skipped);
+        return ReaderOptions.DEFAULT.withSkipped(skipped);
     }
 
     public static ReaderOptions options(ReadRequest request) {

@@ -47,4 +47,79 @@ public record ReaderConfig(
     public ReaderConfig withReadAheadSize(DataSize next) {
         return new ReaderConfig(next, readAheadEntries, pollTimeout, refreshInterval, stallCheck, stallLimit);
     }
+
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link ReaderConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private DataSize readAheadSize;
+        private int readAheadEntries;
+        private Duration pollTimeout;
+        private Duration refreshInterval;
+        private Duration stallCheck;
+        private int stallLimit;
+
+        private Builder(ReaderConfig from) {
+            readAheadSize = from.readAheadSize;
+            readAheadEntries = from.readAheadEntries;
+            pollTimeout = from.pollTimeout;
+            refreshInterval = from.refreshInterval;
+            stallCheck = from.stallCheck;
+            stallLimit = from.stallLimit;
+        }
+
+        /** Sets the maximum number of bytes prefetched per reader. */
+        public Builder readAheadSize(DataSize readAheadSize) {
+            this.readAheadSize = readAheadSize;
+            return this;
+        }
+
+        /** Sets the maximum number of batches prefetched per reader. */
+        public Builder readAheadEntries(int readAheadEntries) {
+            this.readAheadEntries = readAheadEntries;
+            return this;
+        }
+
+        /** Sets how long a bookie may hold a long poll. */
+        public Builder pollTimeout(Duration pollTimeout) {
+            this.pollTimeout = pollTimeout;
+            return this;
+        }
+
+        /** Sets how often the stream's metadata is reread while no segment has the next offset. */
+        public Builder refreshInterval(Duration refreshInterval) {
+            this.refreshInterval = refreshInterval;
+            return this;
+        }
+
+        /** Sets how long a reader waits without progress before it checks for missed changes. */
+        public Builder stallCheck(Duration stallCheck) {
+            this.stallCheck = stallCheck;
+            return this;
+        }
+
+        /** Sets the number of unsuccessful checks after which a reader counts as stalled. */
+        public Builder stallLimit(int stallLimit) {
+            this.stallLimit = stallLimit;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public ReaderConfig build() {
+            return new ReaderConfig(
+                    readAheadSize, readAheadEntries, pollTimeout, refreshInterval, stallCheck, stallLimit);
+        }
+    }
 }

@@ -8,6 +8,7 @@ import io.daybook.stream.metadata.UpkeepMutations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How this process writes streams.
@@ -53,7 +54,8 @@ public record WriterConfig(
             Duration.ofSeconds(60),
             Duration.ofSeconds(60),
             Duration.ofMinutes(60),
-            Duration.ofMinutes(5));
+            Duration.ofMinutes(5),
+            longestLease(Duration.ofMinutes(60)));
 
     public WriterConfig {
         Check.argument(
@@ -75,7 +77,12 @@ public record WriterConfig(
         return lease.compareTo(LEASE_MIN) < 0 ? LEASE_MIN : lease;
     }
 
-    /** With the longest lease that fits. */
+    /**
+     * Creates a configuration with the longest owner lease that {@code fencedDeleteDelay} allows.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
     public WriterConfig(
             DataSize targetBatchSize,
             Duration linger,
@@ -142,39 +149,162 @@ public record WriterConfig(
     }
 
     public WriterConfig withQueueSizeMax(DataSize next) {
-        return with(next, recoveryTimeout, repairGiveUp, fencedDeleteDelay, readGrace);
+        return toBuilder().queueSizeMax(next).build();
     }
 
     public WriterConfig withRepairGiveUp(Duration next) {
-        return with(queueSizeMax, recoveryTimeout, next, fencedDeleteDelay, readGrace);
+        return toBuilder().repairGiveUp(next).build();
     }
 
     public WriterConfig withRecoveryTimeout(Duration next) {
-        return with(queueSizeMax, next, repairGiveUp, fencedDeleteDelay, readGrace);
+        return toBuilder().recoveryTimeout(next).build();
     }
 
     /** With the longest owner lease that fits. */
     public WriterConfig withFencedDeleteDelay(Duration next) {
-        return with(queueSizeMax, recoveryTimeout, repairGiveUp, next, readGrace);
+        return toBuilder().fencedDeleteDelay(next).build();
     }
 
     public WriterConfig withReadGrace(Duration next) {
-        return with(queueSizeMax, recoveryTimeout, repairGiveUp, fencedDeleteDelay, next);
+        return toBuilder().readGrace(next).build();
     }
 
-    private WriterConfig with(
-            DataSize queue, Duration recovery, Duration repair, Duration fencedDelay, Duration grace) {
-        return new WriterConfig(
-                targetBatchSize,
-                linger,
-                inflightBatchesMin,
-                inflightBatchesMax,
-                inflightSizeMax,
-                queue,
-                recovery,
-                repair,
-                fencedDelay,
-                grace,
-                fencedDelay.equals(fencedDeleteDelay) ? ownerLease : longestLease(fencedDelay));
+    /** Returns a builder that starts from {@link #DEFAULT}. */
+    public static Builder builder() {
+        return DEFAULT.toBuilder();
+    }
+
+    /** Returns a builder that starts from this configuration. */
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /** Builds a {@link WriterConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    public static final class Builder {
+        private DataSize targetBatchSize;
+        private Duration linger;
+        private int inflightBatchesMin;
+        private int inflightBatchesMax;
+        private DataSize inflightSizeMax;
+        private DataSize queueSizeMax;
+        private Duration recoveryTimeout;
+        private Duration repairGiveUp;
+        private Duration fencedDeleteDelay;
+        private Duration readGrace;
+        private @Nullable Duration ownerLease;
+        private final WriterConfig base;
+
+        private Builder(WriterConfig from) {
+            targetBatchSize = from.targetBatchSize;
+            linger = from.linger;
+            inflightBatchesMin = from.inflightBatchesMin;
+            inflightBatchesMax = from.inflightBatchesMax;
+            inflightSizeMax = from.inflightSizeMax;
+            queueSizeMax = from.queueSizeMax;
+            recoveryTimeout = from.recoveryTimeout;
+            repairGiveUp = from.repairGiveUp;
+            fencedDeleteDelay = from.fencedDeleteDelay;
+            readGrace = from.readGrace;
+            base = from;
+        }
+
+        /** Sets the size at which a batch is sent even while others are in flight. */
+        public Builder targetBatchSize(DataSize targetBatchSize) {
+            this.targetBatchSize = targetBatchSize;
+            return this;
+        }
+
+        /** Sets how long a smaller batch waits for more records; zero waits for the batches in flight. */
+        public Builder linger(Duration linger) {
+            this.linger = linger;
+            return this;
+        }
+
+        /** Sets the number of batches in flight below which the next one is sent immediately. */
+        public Builder inflightBatchesMin(int inflightBatchesMin) {
+            this.inflightBatchesMin = inflightBatchesMin;
+            return this;
+        }
+
+        /** Sets the maximum number of batches in flight per stream. */
+        public Builder inflightBatchesMax(int inflightBatchesMax) {
+            this.inflightBatchesMax = inflightBatchesMax;
+            return this;
+        }
+
+        /** Sets the maximum number of bytes in flight per stream. */
+        public Builder inflightSizeMax(DataSize inflightSizeMax) {
+            this.inflightSizeMax = inflightSizeMax;
+            return this;
+        }
+
+        /** Sets the maximum number of bytes waiting to be sent per stream. */
+        public Builder queueSizeMax(DataSize queueSizeMax) {
+            this.queueSizeMax = queueSizeMax;
+            return this;
+        }
+
+        /** Sets how long a new owner tries to recover the segments of the previous one. */
+        public Builder recoveryTimeout(Duration recoveryTimeout) {
+            this.recoveryTimeout = recoveryTimeout;
+            return this;
+        }
+
+        /** Sets how long a writer tries to continue after a ledger has failed. */
+        public Builder repairGiveUp(Duration repairGiveUp) {
+            this.repairGiveUp = repairGiveUp;
+            return this;
+        }
+
+        /**
+         * Sets how long the ledgers of a fenced writer are kept. If this changes the delay and {@link #ownerLease} is
+         * not called, the lease becomes the longest that the new delay allows.
+         */
+        public Builder fencedDeleteDelay(Duration fencedDeleteDelay) {
+            this.fencedDeleteDelay = fencedDeleteDelay;
+            return this;
+        }
+
+        /** Sets how long other unused ledgers are kept for readers. */
+        public Builder readGrace(Duration readGrace) {
+            this.readGrace = readGrace;
+            return this;
+        }
+
+        /**
+         * Sets how long an owner may continue without contact to the metadata store. Keep it within a sixth of the
+         * fenced delete delay, or 1 s if that is longer.
+         */
+        public Builder ownerLease(Duration ownerLease) {
+            this.ownerLease = ownerLease;
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
+        public WriterConfig build() {
+            return new WriterConfig(
+                    targetBatchSize,
+                    linger,
+                    inflightBatchesMin,
+                    inflightBatchesMax,
+                    inflightSizeMax,
+                    queueSizeMax,
+                    recoveryTimeout,
+                    repairGiveUp,
+                    fencedDeleteDelay,
+                    readGrace,
+                    lease());
+        }
+
+        private Duration lease() {
+            if (ownerLease != null) {
+                return ownerLease;
+            }
+            return fencedDeleteDelay.equals(base.fencedDeleteDelay) ? base.ownerLease : longestLease(fencedDeleteDelay);
+        }
     }
 }
