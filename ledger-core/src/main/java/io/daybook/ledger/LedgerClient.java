@@ -11,6 +11,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p><b>Threads.</b> Safe from any thread. Futures complete on the loop of the ledger; a stage that takes long belongs
  * on the application's own executor. They fail with {@link LedgerException} only.
+ *
+ * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
+ * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface LedgerClient extends AutoCloseable {
 

@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one ledger. Safe from any thread; futures complete on {@link #loop()}.
+ *
+ * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
+ * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface LedgerReader extends AutoCloseable {
 

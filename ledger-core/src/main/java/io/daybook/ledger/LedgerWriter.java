@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Deferred sync.</b> With {@link LedgerOptions#deferredSync()} an append completes when an ack quorum has the entry in memory: it promises nothing,
  * and readers do not see it, until a {@link #force()} has confirmed it. What was accepted and not forced may be lost when bookies crash and this
  * writer ends too. Payloads stay in memory until they are confirmed; at half the window a force starts by itself.
+ *
+ * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
+ * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface LedgerWriter {
 

@@ -24,6 +24,9 @@ import java.util.function.UnaryOperator;
  *
  * <p><b>Threads.</b> Safe from any thread. Futures complete on a loop and fail with {@link StreamException}; names that break the rules of {@link
  * StreamName} fail with Invalid.
+ *
+ * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
+ * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface Namespace extends AutoCloseable {
 
@@ -68,12 +71,15 @@ public interface Namespace extends AutoCloseable {
         throw new StreamException.Unsupported("this kind of namespace cannot be watched", null);
     }
 
-    /** Where the processes are that have this namespace open now, as {@link StreamOwner#address} says it: proxies among them by their URLs. */
+    /**
+     * Returns the {@linkplain StreamOwner#address addresses} of the processes that have this namespace open; that of a
+     * proxy is its URL. Fails with Unsupported through a proxy.
+     */
     default CompletableFuture<List<String>> processes() {
         return unsupported("tell who uses it");
     }
 
-    /** The stream of that identity, under the name that it has now. Fails with Deleted. */
+    /** Finds a stream by its id, under its current name. Fails with Deleted, and with Unsupported through a proxy. */
     default CompletableFuture<LogStream> find(StreamId id) {
         return unsupported("find streams by their identity");
     }

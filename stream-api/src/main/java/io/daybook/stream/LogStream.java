@@ -2,7 +2,13 @@ package io.daybook.stream;
 
 import java.util.concurrent.CompletableFuture;
 
-/** One stream, found by name once and known by its id from then on. Safe from any thread; futures fail with {@link StreamException}. */
+/**
+ * One stream, found by name once and known by its id from then on. Safe from any thread; futures fail with
+ * {@link StreamException}.
+ *
+ * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
+ * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
+ */
 public interface LogStream {
 
     StreamId id();

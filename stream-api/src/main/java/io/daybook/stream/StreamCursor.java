@@ -8,6 +8,9 @@ import java.util.concurrent.CompletableFuture;
  * <p>To commit an offset says that everything before it is done. So a consumer that stops starts again behind its last commit, and meets what it had done since once more.
  *
  * <p><b>Threads.</b> Safe from any thread; futures complete on a loop and fail with {@link StreamException}.
+ *
+ * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
+ * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface StreamCursor extends AutoCloseable {
 

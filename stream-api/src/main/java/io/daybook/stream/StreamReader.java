@@ -12,6 +12,9 @@ import java.util.concurrent.Flow;
  *
  * <p><b>Failure.</b> Futures fail with {@link StreamException}. After Corrupt or DataLost the reader stays where it is. Records up to the failure
  * are delivered before it.
+ *
+ * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
+ * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface StreamReader extends AutoCloseable {
 
