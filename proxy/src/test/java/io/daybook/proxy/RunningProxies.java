@@ -49,6 +49,11 @@ public final class RunningProxies implements AutoCloseable {
         return url;
     }
 
+    /** Returns the URI with which clients connect to the cluster directly. */
+    public String metadataUri() {
+        return bookies.uri().toString();
+    }
+
     /** The rules of the proxies, of which one must have been started. */
     public AccessStore access() {
         return Objects.requireNonNull(access, "no proxy was started");
