@@ -1,53 +1,60 @@
 package io.daybook.namespace.retention;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.base.time.Deadline;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.TrashRecord;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Goes round all streams of a namespace, whoever owns them, and has {@link StreamUpkeep} look after each; then takes away what is left of deleted ones, and now and then ledgers that no stream lists. Of the processes that run one, the
- * one with the node {@code /leader} works, and two at once do no harm. Belongs to its loop, except {@link #start} and {@link #close}.
+ * Runs the background maintenance of a namespace in periodic rounds. A round maintains every stream, whichever process
+ * owns it, purges deleted streams, and deletes orphaned ledgers if an audit is due. A failure for one stream is logged
+ * and does not affect the others; the next round tries again.
+ *
+ * <p>Several processes may run a janitor. Only the one that holds the ephemeral leader node starts rounds. This merely
+ * avoids duplicate work: concurrent rounds are safe.
+ *
+ * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state belongs to the loop.
  */
 public final class Janitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
-    private static final int AT_ONCE = 16; // streams between two pauses, so that a round is no load to speak of
-    private static final long PAUSE_NANOS = 20_000_000;
 
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final StreamUpkeep upkeep;
     private final OrphanAudit orphans;
-    private final Duration interval;
     private final Duration auditInterval;
     private final String name;
     private final Loop loop;
+    private final Pacer pacer;
+    private final PeriodicTask rounds;
 
-    private final ArrayDeque<StreamId> round = new ArrayDeque<>();
-    private long deleted; // ledgers, in this round
-    private long auditedNanos;
-    private boolean closed;
+    private Deadline nextAudit;
+    private long ledgersDeletedInRound;
 
     /**
-     * @param interval between the end of a round and the next
-     * @param auditInterval between two looks for ledgers that no stream lists, at least
-     * @param name of this process, for people
+     * Creates a janitor that does nothing until it is started.
+     *
+     * @param interval the time from the end of one round to the start of the next; must be positive
+     * @param auditInterval the minimum time between two audits for orphaned ledgers
+     * @param name identifies this process to operators, in the leader node
      */
     public Janitor(
             MetaStore store,
@@ -62,249 +69,185 @@ public final class Janitor implements AutoCloseable {
         this.layout = layout;
         this.upkeep = upkeep;
         this.orphans = orphans;
-        this.interval = interval;
         this.auditInterval = auditInterval;
         this.name = name;
         this.loop = loop;
-        this.auditedNanos = loop.clock().nanos();
+        this.pacer = new Pacer(loop);
+        this.nextAudit = Deadline.after(loop.clock(), auditInterval);
+        this.rounds = new PeriodicTask(loop, "maintenance of " + layout.root(), interval, this::runRoundIfLeader);
     }
 
-    /** Works from now on, whenever no other does. */
+    /** Starts running rounds whenever this process is the leader. */
     public void start() {
-        loop.execute(this::lead);
+        rounds.start(Duration.ZERO);
     }
 
-    private void lead() {
-        if (closed) {
-            return;
-        }
-        String leader = layout.leader();
-        Futures.whenDone(store.getLinearizable(leader, loop), loop, (node, failure) -> {
-            if (failure != null) {
-                later();
-            } else if (node != null && node.ephemeralOwner() == store.sessionId()) {
-                begin();
-            } else if (node != null) {
-                later(); // another one does it
-            } else {
-                byte[] who = name.getBytes(StandardCharsets.UTF_8);
-                Futures.whenDone(store.create(leader, who, Mode.EPHEMERAL, loop), loop, (made, unmade) -> {
-                    if (made == null) {
-                        later();
-                    } else {
-                        LOG.info("looking after streams of {}", layout.root());
-                        begin();
-                    }
-                });
-            }
-        });
-    }
-
-    private void later() {
-        if (!closed) {
-            loop.schedule(interval.toNanos(), this::lead);
-        }
-    }
-
-    // ---- a round
-
-    private void begin() {
-        round.clear();
-        deleted = 0;
-        Step note = id -> {
-            round.add(StreamId.parse(id));
-            return CompletableFuture.completedFuture(null);
-        };
-        Futures.whenDone(
-                each(layout.streams(), bucket -> each(layout.streams() + "/" + bucket, note)), loop, (all, failure) -> {
-                    if (failure == null) {
-                        next(0);
-                    } else {
-                        giveUp("the streams", failure);
-                    }
-                });
-    }
-
-    private interface Step {
-        CompletableFuture<Void> take(String child);
-    }
-
-    /** Does {@code step} for each child of {@code parent}, one after the other. */
-    private Promise<Void> each(String parent, Step step) {
-        Promise<Void> all = loop.promise();
-        Futures.whenDone(store.children(parent, loop), loop, (children, failure) -> {
-            if (failure != null) {
-                all.completeExceptionally(failure);
-            } else {
-                each(children == null ? List.of() : children, 0, step, all);
-            }
-        });
-        return all;
-    }
-
-    private void each(List<String> children, int from, Step step, Promise<Void> all) {
-        for (int i = from; i < children.size(); i++) {
-            CompletableFuture<Void> taken = step.take(children.get(i));
-            if (!taken.isDone()) {
-                int following = i + 1;
-                Futures.whenDone(taken, loop, (nothing, failure) -> {
-                    if (failure == null) {
-                        each(children, following, step, all);
-                    } else {
-                        all.completeExceptionally(failure);
-                    }
-                });
-                return;
-            }
-        }
-        all.complete(null);
-    }
-
-    private void next(int sincePause) {
-        StreamId stream = closed ? null : round.poll();
-        if (stream == null) {
-            empty();
-        } else if (sincePause == AT_ONCE) {
-            round.addFirst(stream);
-            loop.schedule(PAUSE_NANOS, () -> next(0));
-        } else {
-            Futures.whenDone(upkeep.tend(stream), loop, (ledgers, failure) -> {
-                if (ledgers != null) {
-                    deleted += ledgers;
-                } else {
-                    LOG.warn("a stream could not be looked after: {} stream={}", reason(failure), stream);
-                }
-                next(sincePause + 1);
-            });
-        }
-    }
-
-    // ---- deleted streams
-
-    private void empty() {
-        if (closed) {
-            return;
-        }
-        Futures.whenDone(each(layout.trashFolder(), this::bury), loop, (all, failure) -> {
-            if (failure != null) {
-                giveUp("deleted streams", failure);
-            } else if (loop.clock().nanos() - auditedNanos < auditInterval.toNanos()) {
-                finishRound();
-            } else {
-                audit();
-            }
-        });
-    }
-
-    private void audit() {
-        auditedNanos = loop.clock().nanos();
-        Futures.whenDone(orphans.audit(), loop, (ledgers, failure) -> {
-            if (ledgers == null) {
-                giveUp("ledgers that no stream lists", failure == null ? new IllegalStateException() : failure);
-            } else {
-                deleted += ledgers;
-                finishRound();
-            }
-        });
-    }
-
-    private void finishRound() {
-        if (deleted > 0) {
-            LOG.info("deleted {} ledgers that no stream of {} needs any more", deleted, layout.root());
-        }
-        later();
-    }
-
-    private CompletableFuture<Void> bury(String id) {
-        StreamId stream = StreamId.parse(id);
-        Promise<Void> seen = loop.promise();
-        Futures.whenDone(store.get(layout.trash(stream), loop), loop, (node, failure) -> {
-            if (node == null) {
-                end(seen, failure);
-                return;
-            }
-            long since;
-            try {
-                since = TrashRecord.parseFrom(node.data()).getDeletedMs();
-            } catch (InvalidProtocolBufferException malformed) {
-                seen.completeExceptionally(malformed);
-                return;
-            }
-            Futures.whenDone(upkeep.bury(stream, since), loop, (gone, unburied) -> {
-                if (gone != null && gone) {
-                    forget(stream, seen);
-                } else {
-                    end(seen, unburied);
-                }
-            });
-        });
-        return seen;
-    }
-
-    /** Removes the nodes of a stream whose ledgers are gone; what says that there is something to do goes last. */
-    private void forget(StreamId stream, Promise<Void> seen) {
-        String cursors = layout.cursors(stream);
-        Futures.whenDone(
-                each(cursors, name -> remove(cursors + "/" + name))
-                        .thenCompose(all -> remove(cursors))
-                        .thenCompose(all -> removeRecord(layout.stream(stream)))
-                        .thenCompose(all -> remove(layout.trash(stream))),
-                loop,
-                (done, failure) -> end(seen, failure));
-    }
-
-    /** In one step with its pages, without which it could not be read. */
-    private CompletableFuture<Void> removeRecord(String path) {
-        return store.children(path, loop).thenCompose(pages -> {
-            List<Op> all = new ArrayList<>();
-            if (pages != null) {
-                pages.forEach(page -> all.add(new Op.Delete(path + "/" + page, MetaStore.ANY_VERSION)));
-            }
-            all.add(new Op.Delete(path, MetaStore.ANY_VERSION));
-            return unlessAbsent(store.multi(all, loop));
-        });
-    }
-
-    private CompletableFuture<Void> remove(String path) {
-        return unlessAbsent(store.delete(path, MetaStore.ANY_VERSION, loop));
-    }
-
-    private CompletableFuture<Void> unlessAbsent(Promise<Void> removal) {
-        Promise<Void> removed = loop.promise();
-        Futures.whenDone(removal, loop, (gone, failure) -> {
-            boolean absent = failure instanceof MetaException meta && meta.kind() == MetaException.Kind.NO_NODE;
-            end(removed, absent ? null : failure);
-        });
-        return removed;
-    }
-
-    private static void end(Promise<Void> promise, @Nullable Throwable failure) {
-        if (failure == null) {
-            promise.complete(null);
-        } else {
-            promise.completeExceptionally(failure);
-        }
-    }
-
-    private void giveUp(String what, Throwable failure) {
-        LOG.warn("{} could not be looked after, and will be next time: {}", what, reason(Futures.cause(failure)));
-        later();
-    }
-
-    private static String reason(@Nullable Throwable failure) {
-        return failure == null ? "no answer" : String.valueOf(failure.getMessage());
-    }
-
-    /** Stops, and lets another do it. */
+    /** Stops after the step in flight, and releases the leader node so that another janitor can take over. */
     @Override
     public void close() {
-        loop.run(() -> {
-            closed = true;
-            Futures.whenDone(store.getLinearizable(layout.leader(), loop), loop, (node, failure) -> {
-                if (node != null && node.ephemeralOwner() == store.sessionId()) {
-                    store.delete(layout.leader(), node.version(), loop);
-                }
-            });
+        rounds.close();
+        Async.on(loop, this::releaseLeadership)
+                .onComplete(done -> {}, failure -> LOG.debug("the leader node will expire with its session", failure));
+    }
+
+    private Promise<Void> runRoundIfLeader() {
+        return acquireLeadership().thenCompose(leader -> leader ? runRound() : loop.completed(null));
+    }
+
+    private Promise<Void> runRound() {
+        ledgersDeletedInRound = 0;
+        return listStreams()
+                .thenCompose(streams -> forEachStream(streams, "maintain", this::maintain))
+                .thenCompose(done -> children(layout.trashFolder()))
+                .thenCompose(deleted -> forEachStream(deleted, "purge", this::purge))
+                .thenCompose(done -> auditOrphansIfDue())
+                .whenComplete((done, failure) -> logDeletedLedgers());
+    }
+
+    // ---- leadership
+
+    /** Completes with whether this process holds the leader node, which it creates if there is none. */
+    private Promise<Boolean> acquireLeadership() {
+        return store.getLinearizable(layout.leader(), loop).thenCompose(node -> {
+            if (rounds.isClosed()) {
+                return loop.completed(false);
+            }
+            return node == null ? createLeaderNode() : loop.completed(isOwnedByThisSession(node));
         });
+    }
+
+    private Promise<Boolean> createLeaderNode() {
+        return store.create(layout.leader(), name.getBytes(StandardCharsets.UTF_8), Mode.EPHEMERAL, loop)
+                .thenApply(path -> {
+                    LOG.info("this process now maintains the streams of {}", layout.root());
+                    return true;
+                })
+                .recoverWith(MetaException.class, failure -> {
+                    // Another janitor was faster, or the namespace does not exist yet.
+                    boolean expected = failure.kind() == Kind.NODE_EXISTS || failure.kind() == Kind.NO_NODE;
+                    return expected ? loop.completed(false) : loop.failed(failure);
+                });
+    }
+
+    private Promise<Void> releaseLeadership() {
+        return store.getLinearizable(layout.leader(), loop)
+                .thenCompose(node -> node != null && isOwnedByThisSession(node)
+                        ? store.delete(layout.leader(), node.version(), loop)
+                        : loop.completed(null));
+    }
+
+    private boolean isOwnedByThisSession(Node node) {
+        return node.ephemeralOwner() == store.sessionId();
+    }
+
+    // ---- the steps of a round
+
+    /** Lists the node names of all streams, which are their ids. */
+    private Promise<List<String>> listStreams() {
+        List<String> ids = new ArrayList<>();
+        return children(layout.streams())
+                .thenCompose(buckets -> Async.forEachWhile(
+                        loop,
+                        buckets,
+                        1,
+                        this::isOpen,
+                        bucket -> children(layout.streams() + "/" + bucket).thenAccept(ids::addAll)))
+                .thenApply(done -> ids);
+    }
+
+    /** Runs {@code step} for one stream after another. A malformed id or a failed step is logged and skipped. */
+    private Promise<Void> forEachStream(List<String> ids, String verb, Function<StreamId, Promise<Void>> step) {
+        return Async.forEachWhile(
+                loop,
+                ids,
+                1,
+                this::isOpen,
+                id -> loop.<String>completed(id)
+                        .thenApply(StreamId::parse)
+                        .thenCompose(step)
+                        .recoverWith(Exception.class, failure -> {
+                            LOG.warn(
+                                    "cannot {} a stream, retrying in the next round: {} stream={}",
+                                    verb,
+                                    failure.toString(),
+                                    id);
+                            return loop.completed(null);
+                        })
+                        .thenCompose(done -> pacer.afterStep()));
+    }
+
+    private Promise<Void> maintain(StreamId stream) {
+        return upkeep.maintain(stream).thenAccept(deleted -> ledgersDeletedInRound += deleted);
+    }
+
+    /** Deletes the ledgers of a deleted stream that are due and, once none is left, its metadata. */
+    private Promise<Void> purge(StreamId stream) {
+        return store.get(layout.trash(stream), loop)
+                .thenCompose(trash -> trash == null
+                        ? loop.completed(false)
+                        : upkeep.purgeLedgers(stream, deletionTimeMillis(stream, trash)))
+                .thenCompose(purged -> purged ? deleteMetadata(stream) : loop.completed(null));
+    }
+
+    private long deletionTimeMillis(StreamId stream, Node trash) {
+        try {
+            return TrashRecord.parseFrom(trash.data()).getDeletedMs();
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new IllegalStateException("trash node " + layout.trash(stream) + " is malformed", malformed);
+        }
+    }
+
+    /** Deletes the trash node last, so that the next round resumes an interrupted purge. */
+    private Promise<Void> deleteMetadata(StreamId stream) {
+        String cursors = layout.cursors(stream);
+        return children(cursors)
+                .thenCompose(names -> Async.forEach(loop, names, 1, cursor -> delete(cursors + "/" + cursor)))
+                .thenCompose(done -> delete(cursors))
+                .thenCompose(done -> deleteWithPages(layout.stream(stream)))
+                .thenCompose(done -> delete(layout.trash(stream)));
+    }
+
+    private Promise<Void> auditOrphansIfDue() {
+        if (rounds.isClosed() || !nextAudit.expired(loop.clock())) {
+            return loop.completed(null);
+        }
+        nextAudit = Deadline.after(loop.clock(), auditInterval);
+        return orphans.audit(this::isOpen).thenAccept(deleted -> ledgersDeletedInRound += deleted);
+    }
+
+    private void logDeletedLedgers() {
+        if (ledgersDeletedInRound > 0) {
+            LOG.info("deleted {} ledgers that no stream of {} needs any more", ledgersDeletedInRound, layout.root());
+        }
+    }
+
+    private boolean isOpen() {
+        return !rounds.isClosed();
+    }
+
+    // ---- metadata operations that tolerate a missing node
+
+    private Promise<List<String>> children(String path) {
+        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
+    }
+
+    private Promise<Void> delete(String path) {
+        return ignoreMissingNode(store.delete(path, MetaStore.ANY_VERSION, loop));
+    }
+
+    /** Deletes a stream's node and its pages atomically, because the node cannot be read without them. */
+    private Promise<Void> deleteWithPages(String path) {
+        return children(path).thenCompose(pages -> {
+            List<Op> deletions = new ArrayList<>();
+            pages.forEach(page -> deletions.add(new Op.Delete(path + "/" + page, MetaStore.ANY_VERSION)));
+            deletions.add(new Op.Delete(path, MetaStore.ANY_VERSION));
+            return ignoreMissingNode(store.multi(deletions, loop));
+        });
+    }
+
+    private Promise<Void> ignoreMissingNode(Promise<Void> deletion) {
+        return deletion.recoverWith(
+                MetaException.class,
+                failure -> failure.kind() == Kind.NO_NODE ? loop.completed(null) : loop.failed(failure));
     }
 }

@@ -1,6 +1,6 @@
 package io.daybook.namespace.retention;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerClient;
@@ -11,90 +11,103 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.writer.SegmentLedgers;
 import io.daybook.stream.writer.SegmentLedgers.Maker;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds and deletes ledgers that were made for a stream and that no record lists, as a process leaves them that stops in between. Only the owner who made a ledger can list it, so it waits until the stream has
- * had another or none. Nothing was ever written to such a ledger; one with entries is left alone. Belongs to one loop.
+ * Finds and deletes orphaned ledgers: those that were created for a stream but that its metadata does not reference. A
+ * process leaves one behind if it stops between creating the ledger and updating the metadata.
+ *
+ * <p>Only the owner that created a ledger can add it to the stream, so the ledger is kept while that owner holds the
+ * stream. An orphan has never been written to; an unreferenced ledger with entries is reported and kept.
+ *
+ * <p>Thread safety: belongs to one loop.
  */
 public final class OrphanAudit {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanAudit.class);
-    private static final int AT_ONCE = 16; // ledgers between two pauses, so that an audit is no load to speak of
-    private static final long PAUSE_NANOS = 20_000_000;
 
     private final String namespace;
     private final StreamMetadataStore streams;
     private final LedgerClient ledgers;
     private final Loop loop;
     private final OpenOptions options;
+    private final Pacer pacer;
 
-    /** @param namespace path of the namespace, with which its ledgers are marked */
+    private int deletedInAudit;
+
+    /**
+     * Creates the audit of one namespace.
+     *
+     * @param namespace the path of the namespace, as stored in the metadata of its ledgers
+     */
     public OrphanAudit(String namespace, StreamMetadataStore streams, LedgerClient ledgers, Loop loop) {
         this.namespace = namespace;
         this.streams = streams;
         this.ledgers = ledgers;
         this.loop = loop;
         this.options = OpenOptions.DEFAULT.withLoop(loop);
+        this.pacer = new Pacer(loop);
     }
 
-    /** Looks at all ledgers of the cluster; completes with the number deleted. */
-    Promise<Integer> audit() {
-        Promise<Integer> done = loop.promise();
-        Futures.whenDone(ledgers.list(), loop, (all, failure) -> {
-            if (all == null) {
-                done.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
-            } else {
-                next(all, 0, 0, done);
-            }
-        });
-        return done;
+    /**
+     * Checks every ledger of the cluster. A failure for one ledger is logged and skipped. Audits must not overlap.
+     *
+     * @param proceed checked before each ledger; false ends the audit early
+     * @return a promise of the number of deleted ledgers, which fails if the ledgers cannot be listed
+     */
+    Promise<Integer> audit(BooleanSupplier proceed) {
+        deletedInAudit = 0;
+        return loop.adopt(ledgers.list())
+                .thenCompose(all -> Async.forEachWhile(loop, all, 1, proceed, this::auditLedger))
+                .thenApply(done -> deletedInAudit);
     }
 
-    private void next(List<LedgerId> all, int index, int deleted, Promise<Integer> done) {
-        if (index == all.size()) {
-            done.complete(deleted);
-            return;
+    private Promise<Void> auditLedger(LedgerId ledger) {
+        return loop.adopt(ledgers.metadata(ledger))
+                .thenCompose(metadata -> isOrphan(ledger, SegmentLedgers.maker(metadata, namespace)))
+                .thenCompose(orphan -> orphan ? deleteIfEmpty(ledger) : loop.completed(null))
+                .recoverWith(Exception.class, failure -> {
+                    // A ledger may have been deleted since it was listed.
+                    if (!(failure instanceof LedgerException.NoSuchLedger)) {
+                        LOG.warn(
+                                "cannot audit a ledger, retrying in the next audit: {} ledger={}",
+                                failure.toString(),
+                                ledger);
+                    }
+                    return loop.completed(null);
+                })
+                .thenCompose(done -> pacer.afterStep());
+    }
+
+    /** Decides whether a ledger is an orphan. {@code creator} is null if it does not belong to this namespace. */
+    private Promise<Boolean> isOrphan(LedgerId ledger, @Nullable Maker creator) {
+        if (creator == null) {
+            return loop.completed(false);
         }
-        LedgerId ledger = all.get(index);
-        CompletableFuture<Boolean> judged = ledgers.metadata(ledger).thenCompose(metadata -> {
-            @Nullable Maker maker = SegmentLedgers.maker(metadata, namespace);
-            return maker == null ? CompletableFuture.completedFuture(false) : judge(ledger, maker);
-        });
-        Futures.whenDone(judged, loop, (gone, failure) -> {
-            if (failure != null && !(failure instanceof LedgerException.NoSuchLedger)) {
-                LOG.warn("a ledger could not be looked at: {} ledger={}", failure.getMessage(), ledger);
+        return streams.readLinearizable(creator.stream(), loop).thenApply(found -> {
+            if (found == null) {
+                return true;
             }
-            int so = deleted + (gone != null && gone ? 1 : 0);
-            if (index % AT_ONCE == 0) {
-                loop.schedule(PAUSE_NANOS, () -> next(all, index + 1, so, done));
-            } else {
-                next(all, index + 1, so, done);
-            }
+            StreamMetadata stream = found.value();
+            boolean creatorOwnsStream = stream.owner() != null && stream.epoch() == creator.epoch();
+            return !stream.references(ledger) && !creatorOwnsStream;
         });
     }
 
-    private CompletableFuture<Boolean> judge(LedgerId ledger, Maker maker) {
-        return streams.readLinearizable(maker.stream(), loop).thenCompose(found -> {
-            @Nullable StreamMetadata record = found == null ? null : found.value();
-            boolean needed = record != null
-                    && (record.references(ledger) || record.owner() != null && record.epoch() == maker.epoch());
-            return needed ? CompletableFuture.completedFuture(false) : deleteIfEmpty(ledger);
-        });
-    }
-
-    private CompletableFuture<Boolean> deleteIfEmpty(LedgerId ledger) {
-        return ledgers.openAndRecover(ledger, options).thenCompose(reader -> {
-            long last = reader.lastAddConfirmed();
+    private Promise<Void> deleteIfEmpty(LedgerId ledger) {
+        return loop.adopt(ledgers.openAndRecover(ledger, options)).thenCompose(reader -> {
+            long entries = reader.lastAddConfirmed() + 1;
             reader.close();
-            if (last >= 0) {
-                LOG.warn("a ledger has {} entries, but no stream lists it; it is kept: ledger={}", last + 1, ledger);
-                return CompletableFuture.completedFuture(false);
+            if (entries > 0) {
+                LOG.warn(
+                        "keeping a ledger that no stream references, because it has {} entries: ledger={}",
+                        entries,
+                        ledger);
+                return loop.completed(null);
             }
-            return ledgers.delete(ledger, options).thenApply(deleted -> true);
+            return loop.adopt(ledgers.delete(ledger, options)).thenRun(() -> deletedInAudit++);
         });
     }
 }

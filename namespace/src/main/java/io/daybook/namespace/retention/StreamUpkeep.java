@@ -1,6 +1,7 @@
 package io.daybook.namespace.retention;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
@@ -24,23 +25,28 @@ import io.daybook.stream.writer.WriterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after one stream at a time: lets go what its retention no longer keeps, and deletes ledgers that nobody needs once they have waited long enough.
+ * Maintains individual streams: truncates what their retention no longer keeps, and deletes garbage ledgers after their
+ * deletion delay.
  *
- * <p>A bookie forgets the fence of a ledger that is deleted. So a ledger whose writer was fenced, rather than closed it, is only deleted here when this process has known it as
- * garbage for two owner leases: by then no earlier owner can still believe that it owns the stream. Belongs to one loop.
+ * <p>A bookie forgets the fence of a deleted ledger. A ledger whose writer was fenced, and did not close it, is
+ * therefore deleted only after this process has seen it as garbage for two owner leases. By then no previous owner can
+ * still believe that it owns the stream.
+ *
+ * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
  */
 public final class StreamUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(StreamUpkeep.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final int KNOWN_MAX = 100_000;
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final int TRACKED_LEDGERS_MAX = 100_000;
+    private static final Duration EVICTION_INTERVAL = Duration.ofSeconds(30);
 
     private final StreamMetadataStore store;
     private final CursorNodes cursors;
@@ -48,8 +54,11 @@ public final class StreamUpkeep {
     private final WriterConfig settings;
     private final Loop loop;
     private final OpenOptions options;
-    private final Map<LedgerId, Long> knownSince = new LinkedHashMap<>(); // garbage, by our clock
-    private long purgedNanos = Long.MIN_VALUE / 2;
+
+    /** When this process first saw each ledger as garbage, on its monotonic clock. */
+    private final Map<LedgerId, Long> firstSeenNanos = new LinkedHashMap<>();
+
+    private Deadline nextEviction;
 
     public StreamUpkeep(
             StreamMetadataStore store, CursorNodes cursors, LedgerClient ledgers, WriterConfig settings, Loop loop) {
@@ -59,53 +68,65 @@ public final class StreamUpkeep {
         this.settings = settings;
         this.loop = loop;
         this.options = OpenOptions.DEFAULT.withLoop(loop);
+        this.nextEviction = Deadline.after(loop.clock(), Duration.ZERO);
     }
 
-    /** Does what can be done for {@code stream} now; completes with the number of ledgers deleted. Only from the loop. */
-    public Promise<Integer> tend(StreamId stream) {
-        Promise<Integer> done = loop.promise();
-        Futures.whenDone(store.read(stream, loop), loop, (found, failure) -> {
-            if (failure != null) {
-                done.completeExceptionally(failure);
-            } else if (found == null || found.value().state() == LifeState.DELETING) {
-                done.complete(0);
-            } else {
-                retain(found.value(), done);
+    /**
+     * Applies the retention of {@code stream} and deletes its garbage ledgers that are due. Does nothing for a deleted
+     * stream. A ledger that cannot be deleted is logged and remains garbage.
+     *
+     * @return a promise of the number of deleted ledgers, which fails if metadata cannot be read or written
+     */
+    public Promise<Integer> maintain(StreamId stream) {
+        return store.read(stream, loop).thenCompose(found -> {
+            if (found == null || found.value().state() == LifeState.DELETING) {
+                return loop.completed(0);
             }
+            StreamMetadata metadata = found.value();
+            return headAfterRetention(metadata)
+                    .thenCompose(head -> truncate(metadata, head))
+                    .thenCompose(this::collectGarbage)
+                    .recover(StreamException.Deleted.class, deletedMeanwhile -> 0);
         });
-        return done;
     }
 
-    private void retain(StreamMetadata record, Promise<Integer> done) {
-        Retention retention = record.config().retention();
+    /**
+     * Maintains a stream.
+     *
+     * @deprecated Use {@link #maintain}.
+     */
+    @Deprecated
+    public Promise<Integer> tend(StreamId stream) {
+        return loop.adopt(maintain(stream));
+    }
+
+    // ---- retention
+
+    private Promise<Long> headAfterRetention(StreamMetadata metadata) {
+        Retention retention = metadata.config().retention();
         if (!retention.limited()) {
-            truncate(record, record.head(), done);
-        } else if (!retention.unread()) {
-            truncate(record, retained(record, loop.clock().millis(), Long.MAX_VALUE), done);
-        } else {
-            Futures.whenDone(cursors.firstUnread(record.id(), loop), loop, (unread, failure) -> {
-                if (unread == null) {
-                    done.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
-                } else {
-                    truncate(record, retained(record, loop.clock().millis(), unread), done);
-                }
-            });
+            return loop.completed(metadata.head());
         }
+        Promise<Long> firstUnread =
+                retention.unread() ? cursors.firstUnread(metadata.id(), loop) : loop.completed(Long.MAX_VALUE);
+        return firstUnread.thenApply(
+                offset -> firstRetainedOffset(metadata, loop.clock().millis(), offset));
     }
 
-    /** The head that the stream's retention gives it now: before segments that are too old or too many, but for what is to be read from offset {@code unread} on. */
-    static long retained(StreamMetadata record, long nowMillis, long unread) {
-        Retention keep = record.config().retention();
-        long bytes = record.segments().stream().mapToLong(SegmentInfo::bytes).sum();
-        long head = record.head();
-        for (SegmentInfo segment : record.segments()) {
-            boolean old = !keep.ageMax().isZero()
-                    && segment.maxTimestamp() < nowMillis - keep.ageMax().toMillis();
-            boolean many = keep.sizeMax().bytes() > 0 && bytes > keep.sizeMax().bytes();
-            boolean needed = segment.endOffset() > unread
-                    && !(keep.unreadSizeMax().bytes() > 0
-                            && bytes > keep.unreadSizeMax().bytes());
-            if (!segment.ended() || !(old || many) || needed) {
+    /**
+     * Returns the offset after the leading segments that exceed the age or size limit. Segments with records from
+     * {@code firstUnread} on are retained, unless the stream also exceeds its size limit for unread records.
+     */
+    private static long firstRetainedOffset(StreamMetadata metadata, long nowMillis, long firstUnread) {
+        Retention retention = metadata.config().retention();
+        long bytes = metadata.segments().stream().mapToLong(SegmentInfo::bytes).sum();
+        long head = metadata.head();
+        for (SegmentInfo segment : metadata.segments()) {
+            boolean tooOld = !retention.ageMax().isZero()
+                    && segment.maxTimestamp() < nowMillis - retention.ageMax().toMillis();
+            boolean tooLarge = exceeds(bytes, retention.sizeMax());
+            boolean keptForCursor = segment.endOffset() > firstUnread && !exceeds(bytes, retention.unreadSizeMax());
+            if (!segment.ended() || !(tooOld || tooLarge) || keptForCursor) {
                 break;
             }
             bytes -= segment.bytes();
@@ -114,157 +135,144 @@ public final class StreamUpkeep {
         return head;
     }
 
-    /** Also where the head stays: segments before it may have ended since, or were too many to go at once. */
-    private void truncate(StreamMetadata record, long head, Promise<Integer> done) {
-        Mutation truncation = settings.upkeep().truncate(head, loop.clock().millis());
-        if (truncation.done(record)) {
-            collect(record, done);
-            return;
-        }
-        Promise<StreamMetadata> truncated =
-                new StreamRecords(store, record.id(), loop).change(truncation, deadline(), () -> true);
-        Futures.whenDone(truncated, loop, (changed, failure) -> {
-            if (changed == null) {
-                finish(done, 0, failure);
-            } else {
-                collect(changed, done);
-            }
-        });
-    }
-
-    // ---- ledgers
-
-    private void collect(StreamMetadata record, Promise<Integer> done) {
-        List<LedgerId> due = new ArrayList<>();
-        for (GarbageLedger garbage : record.garbage()) {
-            if (isDue(garbage)) {
-                due.add(garbage.ledger());
-            }
-        }
-        if (due.isEmpty()) {
-            done.complete(0);
-            return;
-        }
-        StreamRecords records = new StreamRecords(store, record.id(), loop);
-        // anew: what is deleted must still be garbage
-        Futures.whenDone(records.read(deadline()), loop, (newest, failure) -> {
-            if (newest == null) {
-                finish(done, 0, failure);
-                return;
-            }
-            due.removeIf(ledger -> newest.garbage().stream()
-                            .noneMatch(g -> g.ledger().equals(ledger))
-                    || newest.segments().stream().anyMatch(s -> s.ledger().equals(ledger)));
-            delete(records, record.id(), due, 0, done);
-        });
+    /** A limit of zero means unlimited. */
+    private static boolean exceeds(long bytes, DataSize limit) {
+        return limit.bytes() > 0 && bytes > limit.bytes();
     }
 
     /**
-     * Whether a ledger has waited long enough: until the time that was noted with it or, where that was noted by a process with longer delays, for as long as this one's say.
+     * Turns the segments before {@code head} into garbage. This is needed even if the head does not move: such
+     * segments may have ended since the last truncation, or may have been too many for one update.
      */
-    private boolean isDue(GarbageLedger garbage) {
-        long now = loop.clock().nanos();
-        Duration known = Duration.ofNanos(now - knownSince(garbage.ledger(), now));
-        Duration delay = garbage.closed() ? settings.readGrace() : settings.fencedDeleteDelay();
-        boolean leasesAreOver =
-                garbage.closed() || known.compareTo(settings.ownerLease().multipliedBy(2)) >= 0;
-        return leasesAreOver && (garbage.notBeforeMillis() <= loop.clock().millis() || known.compareTo(delay) >= 0);
+    private Promise<StreamMetadata> truncate(StreamMetadata metadata, long head) {
+        Mutation truncation = settings.upkeep().truncate(head, loop.clock().millis());
+        return truncation.done(metadata)
+                ? loop.completed(metadata)
+                : new StreamRecords(store, metadata.id(), loop).change(truncation, deadline(), () -> true);
     }
 
-    private long knownSince(LedgerId ledger, long now) {
-        Long since = knownSince.get(ledger);
-        if (since == null && knownSince.size() == KNOWN_MAX && now - purgedNanos > PATIENCE.toNanos()) {
-            purgedNanos = now;
-            long longest = 2 * settings.fencedDeleteDelay().toNanos();
-            knownSince.values().removeIf(old -> now - old > longest); // somebody else has deleted them
+    // ---- garbage collection
+
+    private Promise<Integer> collectGarbage(StreamMetadata metadata) {
+        List<LedgerId> due = metadata.garbage().stream()
+                .filter(this::isDue)
+                .map(GarbageLedger::ledger)
+                .toList();
+        if (due.isEmpty()) {
+            return loop.completed(0);
         }
-        if (since == null && knownSince.size() < KNOWN_MAX) { // else it waits until others are deleted
-            knownSince.put(ledger, now);
-        }
-        return since == null ? now : since;
+        // The metadata may be stale, so read it again and delete only what is still garbage.
+        StreamRecords records = new StreamRecords(store, metadata.id(), loop);
+        return records.read(deadline())
+                .thenApply(latest ->
+                        due.stream().filter(ledger -> isGarbage(ledger, latest)).toList())
+                .thenCompose(garbage -> deleteLedgers(metadata.id(), garbage))
+                .thenCompose(deleted -> removeFromMetadata(records, deleted));
     }
 
-    private void delete(StreamRecords records, StreamId stream, List<LedgerId> due, int index, Promise<Integer> done) {
-        if (index == due.size()) {
-            Promise<StreamMetadata> forgotten =
-                    records.change(UpkeepMutations.collected(Set.copyOf(due)), deadline(), () -> true);
-            Futures.whenDone(forgotten, loop, (changed, failure) -> finish(done, due.size(), failure));
-            return;
-        }
-        LedgerId ledger = due.get(index);
-        Futures.whenDone(SegmentLedgers.delete(ledgers, stream, ledger, options), loop, (deleted, failure) -> {
-            if (failure == null) {
-                knownSince.remove(ledger);
-                delete(records, stream, due, index + 1, done);
-            } else {
-                LOG.warn(
-                        "an unused ledger was not deleted, and will be tried again: {} ledger={}",
-                        failure.getMessage(),
-                        ledger);
-                due.remove(index);
-                delete(records, stream, due, index, done);
+    private static boolean isGarbage(LedgerId ledger, StreamMetadata metadata) {
+        return metadata.garbage().stream().anyMatch(garbage -> garbage.ledger().equals(ledger))
+                && metadata.segments().stream()
+                        .noneMatch(segment -> segment.ledger().equals(ledger));
+    }
+
+    /** Completes with the number of {@code deleted} ledgers. */
+    private Promise<Integer> removeFromMetadata(StreamRecords records, Set<LedgerId> deleted) {
+        deleted.forEach(firstSeenNanos::remove);
+        return records.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
+                .thenApply(updated -> deleted.size())
+                .recover(StreamException.Deleted.class, deletedMeanwhile -> deleted.size());
+    }
+
+    /**
+     * Deletes the ledgers of a deleted stream that are due.
+     *
+     * @param deletedMillis when the stream was deleted, which starts the deletion delay of its segments
+     * @return a promise of whether all ledgers of the stream are gone
+     */
+    Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
+        return store.read(stream, loop).thenCompose(found -> {
+            if (found == null) {
+                return loop.completed(true);
             }
+            List<GarbageLedger> all = new ArrayList<>(found.value().garbage());
+            found.value().segments().forEach(segment -> all.add(asGarbage(segment, deletedMillis)));
+            List<LedgerId> due =
+                    all.stream().filter(this::isDue).map(GarbageLedger::ledger).toList();
+            return deleteLedgers(stream, due).thenApply(deleted -> {
+                boolean purged = due.size() == all.size() && deleted.containsAll(due);
+                if (purged) {
+                    // Not earlier: the metadata still lists deleted ledgers, which must stay due until the last one is.
+                    deleted.forEach(firstSeenNanos::remove);
+                }
+                return purged;
+            });
         });
     }
 
-    private static void finish(Promise<Integer> done, int deleted, @Nullable Throwable failure) {
-        if (failure == null || failure instanceof StreamException.Deleted) { // then somebody else sees to it
-            done.complete(deleted);
-        } else {
-            done.completeExceptionally(failure);
+    private GarbageLedger asGarbage(SegmentInfo segment, long deletedMillis) {
+        boolean closedByWriter = segment.ended() && !segment.closedByRecovery();
+        return new GarbageLedger(
+                segment.ledger(), deletedMillis + deletionDelay(closedByWriter).toMillis(), closedByWriter);
+    }
+
+    /** Deletes one ledger after another, and completes with those that are gone. A failure is logged and skipped. */
+    private Promise<Set<LedgerId>> deleteLedgers(StreamId stream, List<LedgerId> garbage) {
+        Set<LedgerId> deleted = new LinkedHashSet<>();
+        return Async.forEach(
+                        loop,
+                        garbage,
+                        1,
+                        ledger -> loop.adopt(SegmentLedgers.delete(ledgers, stream, ledger, options))
+                                .thenRun(() -> deleted.add(ledger))
+                                .recoverWith(Exception.class, failure -> {
+                                    LOG.warn(
+                                            "cannot delete an unused ledger, retrying later: {} ledger={}",
+                                            failure.toString(),
+                                            ledger);
+                                    return loop.completed(null);
+                                }))
+                .thenApply(done -> deleted);
+    }
+
+    // ---- deletion delays
+
+    /**
+     * Returns whether a ledger may be deleted. It is due at the time stored with it, or earlier if the deletion delay
+     * of this process has elapsed. A fenced ledger must also have been seen for two owner leases.
+     */
+    private boolean isDue(GarbageLedger garbage) {
+        Duration age = timeSinceFirstSeen(garbage.ledger());
+        Duration delay = deletionDelay(garbage.closed());
+        boolean leasesExpired =
+                garbage.closed() || age.compareTo(settings.ownerLease().multipliedBy(2)) >= 0;
+        return leasesExpired && (garbage.notBeforeMillis() <= loop.clock().millis() || age.compareTo(delay) >= 0);
+    }
+
+    private Duration deletionDelay(boolean closedByWriter) {
+        return closedByWriter ? settings.readGrace() : settings.fencedDeleteDelay();
+    }
+
+    /** Starts tracking a new ledger. While the table is full, the ledger's time stays at zero. */
+    private Duration timeSinceFirstSeen(LedgerId ledger) {
+        long now = loop.clock().nanos();
+        Long firstSeen = firstSeenNanos.get(ledger);
+        if (firstSeen != null) {
+            return Duration.ofNanos(now - firstSeen);
         }
+        if (firstSeenNanos.size() == TRACKED_LEDGERS_MAX && nextEviction.expired(loop.clock())) {
+            // Ledgers that are long overdue have presumably been deleted by another process.
+            nextEviction = Deadline.after(loop.clock(), EVICTION_INTERVAL);
+            long ageMaxNanos = 2 * settings.fencedDeleteDelay().toNanos();
+            firstSeenNanos.values().removeIf(seen -> now - seen > ageMaxNanos);
+        }
+        if (firstSeenNanos.size() < TRACKED_LEDGERS_MAX) {
+            firstSeenNanos.put(ledger, now);
+        }
+        return Duration.ZERO;
     }
 
     private Deadline deadline() {
-        return Deadline.after(loop.clock(), PATIENCE);
-    }
-
-    /** Deletes all ledgers of a deleted stream, and its record, when they have waited long enough since {@code deletedMillis}; completes with whether nothing is left. */
-    Promise<Boolean> bury(StreamId stream, long deletedMillis) {
-        Promise<Boolean> done = loop.promise();
-        Futures.whenDone(store.read(stream, loop), loop, (found, failure) -> {
-            if (failure != null) {
-                done.completeExceptionally(failure);
-            } else if (found == null) {
-                done.complete(true);
-            } else {
-                StreamMetadata record = found.value();
-                List<GarbageLedger> all = new ArrayList<>(record.garbage());
-                record.segments()
-                        .forEach(s -> all.add(new GarbageLedger(
-                                s.ledger(), deletedMillis + grace(s).toMillis(), s.ended() && !s.closedByRecovery())));
-                bury(stream, all, 0, true, done);
-            }
-        });
-        return done;
-    }
-
-    private Duration grace(SegmentInfo segment) {
-        return segment.ended() && !segment.closedByRecovery() ? settings.readGrace() : settings.fencedDeleteDelay();
-    }
-
-    private void bury(StreamId stream, List<GarbageLedger> all, int index, boolean gone, Promise<Boolean> done) {
-        int from = index;
-        while (from < all.size() && !isDue(all.get(from))) {
-            from++;
-        }
-        boolean allWereDue = from == index;
-        if (from == all.size()) {
-            boolean nothingLeft = gone && allWereDue;
-            if (nothingLeft) {
-                // not earlier: each of them must still be due when the last one is
-                all.forEach(garbage -> knownSince.remove(garbage.ledger()));
-            }
-            done.complete(nothingLeft);
-            return;
-        }
-        int current = from;
-        LedgerId ledger = all.get(current).ledger();
-        Futures.whenDone(SegmentLedgers.delete(ledgers, stream, ledger, options), loop, (deleted, failure) -> {
-            if (failure != null) {
-                LOG.warn("a deleted stream's ledger is still there: {} ledger={}", failure.getMessage(), ledger);
-            }
-            bury(stream, all, current + 1, gone && allWereDue && failure == null, done);
-        });
+        return Deadline.after(loop.clock(), METADATA_TIMEOUT);
     }
 }

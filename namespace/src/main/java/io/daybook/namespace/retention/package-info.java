@@ -1,8 +1,12 @@
 /**
- * Keeps streams no longer than they have to be kept: applies retention, deletes ledgers that nobody needs, and takes away what is left of deleted streams.
+ * Applies retention, deletes unused ledgers, and purges deleted streams.
  *
- * <p>Read {@link io.daybook.namespace.retention.StreamUpkeep}, which does all of it for one stream, and {@link io.daybook.namespace.retention.Janitor}, which goes round. Every
- * step can be repeated by anybody at any time; how long ledgers wait is in docs/formats/stream-metadata.md.
+ * <p>{@link io.daybook.namespace.retention.Janitor} runs the periodic rounds over a namespace. It calls {@link
+ * io.daybook.namespace.retention.StreamUpkeep} for each stream, and {@link io.daybook.namespace.retention.OrphanAudit}
+ * for ledgers that no stream references. All three belong to the same loop.
+ *
+ * <p>Every step is idempotent, so any process may repeat it at any time. The delays before a ledger is deleted are
+ * described in docs/formats/stream-metadata.md.
  */
 @NullMarked
 package io.daybook.namespace.retention;

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.Probe;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
@@ -100,12 +101,17 @@ final class StreamWorld {
 
     /** A janitor at work, in a process of its own. */
     Janitor janitor() {
+        return janitor(UnaryOperator.identity());
+    }
+
+    /** A running janitor whose own metadata operations go through {@code intercept}. */
+    Janitor janitor(UnaryOperator<MetaStore> intercept) {
         SimNode node = world.node("janitor");
         Loops loops = node.loops("janitor", 1);
         StreamNodes records = new StreamNodes(node.metaStore(), layout(), config.recordSegmentsMax());
         LedgerClient client = ledgers.client(loops);
         Janitor janitor = new Janitor(
-                node.metaStore(),
+                intercept.apply(node.metaStore()),
                 layout(),
                 new StreamUpkeep(
                         records, new CursorNodes(node.metaStore(), layout()), client, config.writer(), loops.of(0)),

@@ -1,0 +1,155 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.retention.Janitor;
+import io.daybook.sim.ForwardingMetaStore;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** How the janitor handles failures and shutdown. {@link TruncationTest} covers what it deletes, and when. */
+final class JanitorTest {
+    private static final Duration LONGER_THAN_ALL_DELAYS = Duration.ofHours(2);
+
+    private final StreamWorld world = new StreamWorld(5);
+    private final NamespaceLayout layout = world.layout();
+    private final Namespace namespace = world.process("a");
+    private final MetaStore operator = world.world.node("operator").metaStore();
+    private final Loop operatorLoop = world.world.node("operator").loop("tool");
+
+    /** Leaves one stream in the trash, with a ledger and a cursor. */
+    private StreamId deletedStream() {
+        world.await(namespace.create("s", StreamConfig.DEFAULT));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        world.await(writer.append(LogRecord.of("x")));
+        world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT)).release();
+        world.await(namespace.delete("s"));
+        assertThat(world.ledgers.ids()).isNotEmpty();
+        return StreamId.parse(trash().get(0));
+    }
+
+    private List<String> trash() {
+        return world.world.metadata().children(layout.trashFolder());
+    }
+
+    private static <T> Promise<T> unavailable(Loop loop) {
+        return loop.failed(new MetaException(MetaException.Kind.UNAVAILABLE, "injected failure"));
+    }
+
+    @Test
+    void aMalformedTrashNodeIsKeptAndDoesNotBlockOthers() {
+        deletedStream();
+        StreamId sortsFirst = new StreamId(1);
+        world.await(
+                operator.create(layout.trash(sortsFirst), new byte[] {-1}, MetaStore.Mode.PERSISTENT, operatorLoop));
+
+        world.janitor();
+        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+
+        assertThat(trash()).containsExactly(sortsFirst.toString());
+        assertThat(world.ledgers.ids()).isEmpty();
+    }
+
+    @Test
+    void malformedStreamIdsAreSkipped() {
+        deletedStream();
+        world.await(operator.ensure(layout.streams() + "/00/0-no-id", operatorLoop));
+        world.await(operator.ensure(layout.trashFolder() + "/0-no-id", operatorLoop));
+
+        world.janitor();
+        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+
+        assertThat(trash()).containsExactly("0-no-id");
+        assertThat(world.ledgers.ids()).isEmpty();
+    }
+
+    @Test
+    void aDeletionThatFailsImmediatelyStopsThePurgeUntilItSucceeds() {
+        StreamId stream = deletedStream();
+        AtomicBoolean failing = new AtomicBoolean(true);
+        AtomicBoolean parentDeleted = new AtomicBoolean();
+        world.janitor(store -> new ForwardingMetaStore(store) {
+            @Override
+            public Promise<Void> delete(String path, int version, Loop loop) {
+                if (path.equals(layout.cursors(stream))) {
+                    parentDeleted.set(true);
+                }
+                boolean isCursor = path.startsWith(layout.cursors(stream) + "/");
+                return isCursor && failing.get() ? unavailable(loop) : super.delete(path, version, loop);
+            }
+        });
+
+        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        assertThat(parentDeleted).isFalse();
+        assertThat(trash()).containsExactly(stream.toString());
+
+        failing.set(false);
+        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        assertThat(trash()).isEmpty();
+    }
+
+    @Test
+    void roundsContinueAfterAFailedListing() {
+        deletedStream();
+        AtomicBoolean failing = new AtomicBoolean(true);
+        world.janitor(store -> new ForwardingMetaStore(store) {
+            @Override
+            public Promise<@Nullable List<String>> children(String path, Loop loop) {
+                return failing.get() ? unavailable(loop) : super.children(path, loop);
+            }
+        });
+        world.world.runFor(Duration.ofMinutes(5));
+
+        failing.set(false);
+        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+
+        assertThat(trash()).isEmpty();
+    }
+
+    @Test
+    void aJanitorThatIsClosedDuringTheElectionDoesNotKeepTheLeaderNode() {
+        deletedStream();
+        AtomicBoolean electing = new AtomicBoolean();
+        Janitor janitor = world.janitor(store -> new ForwardingMetaStore(store) {
+            @Override
+            public Promise<@Nullable Node> getLinearizable(String path, Loop loop) {
+                electing.set(true);
+                return super.getLinearizable(path, loop);
+            }
+        });
+        assertThat(world.world.runUntil(electing::get, Duration.ofMinutes(1))).isTrue();
+
+        janitor.close();
+        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+
+        assertThat(world.world.metadata().node(layout.leader())).isNull();
+        assertThat(trash()).hasSize(1);
+    }
+
+    @Test
+    void closeReleasesTheLeaderNode() {
+        deletedStream();
+        Janitor janitor = world.janitor();
+        world.world.runFor(Duration.ofMinutes(1));
+        assertThat(world.world.metadata().node(layout.leader())).isNotNull();
+
+        janitor.close();
+        world.world.runFor(Duration.ofMinutes(1));
+
+        assertThat(world.world.metadata().node(layout.leader())).isNull();
+    }
+}
