@@ -7,34 +7,17 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
-import io.daybook.admin.AdminServer;
-import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
-import io.daybook.base.seam.MetaException;
-import io.daybook.base.seam.TransportException;
-import io.daybook.base.tls.TlsException;
-import io.daybook.bookie.BookieException;
-import io.daybook.bookie.access.AuthProvider;
-import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.LedgerClient;
-import io.daybook.ledger.client.ClientConfig;
-import io.daybook.ledger.client.LedgerClients;
-import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
-import io.daybook.ledger.transport.NettyTransport;
 import io.daybook.micrometer.MetricsBinder;
 import io.daybook.namespace.Namespace;
-import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.ProxyClient;
-import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.stream.LogStream;
 import io.daybook.testkit.TestCluster;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.Field;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -44,10 +27,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -55,14 +37,50 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * What programs, scripts and dashboards use stays: {@code promises.txt} lists the public types for applications with all that their signatures lead to, commands with
- * their options, settings with their bounds, exit codes, calls over gRPC, and meters. Lines are only ever added. One may be edited where more is accepted than before, such as
- * a wider bound.
+ * Checks the promises of docs/compatibility.md against three lists.
+ *
+ * <p>{@code promises.txt} has the API types, the commands with their options, the settings with their bounds, the exit
+ * codes, the gRPC calls and the metrics. Lines are only added; a line may be edited to accept more, such as a wider
+ * bound. {@code promises-frozen.txt} has the internal types that must keep working, and {@code promises-leaks.txt} the
+ * API signatures that mention internal types. These two lists never grow.
  */
 final class PromisesTest {
-    private static final String LIST = "src/test/resources/io/daybook/cli/promises.txt";
+    private static final Path API_LIST = Path.of("src/test/resources/io/daybook/cli/promises.txt");
 
-    /** One type of each package whose types applications name. */
+    // The sizes of the closed lists. Lower them when a type becomes API; never raise them.
+    private static final int FROZEN_LINES = 525;
+    private static final int LEAKS = 70;
+
+    /** The public constructors that each configuration record is promised to have. Never raise or add a number. */
+    private static final Map<String, Integer> CONSTRUCTORS = Map.ofEntries(
+            Map.entry("AdminConfig", 1),
+            Map.entry("AppendOptions", 2),
+            Map.entry("BookieConfig", 5),
+            Map.entry("ClientConfig", 3),
+            Map.entry("CursorOptions", 1),
+            Map.entry("EmbeddedBookies$Options", 2),
+            Map.entry("GcConfig", 1),
+            Map.entry("JournalConfig", 2),
+            Map.entry("LedgerOptions", 1),
+            Map.entry("NamespaceConfig", 3),
+            Map.entry("OpenOptions", 1),
+            Map.entry("PlacementConfig", 1),
+            Map.entry("ProxyClientConfig", 1),
+            Map.entry("ReaderConfig", 1),
+            Map.entry("ReaderOptions", 2),
+            Map.entry("RecoveryLimits", 1),
+            Map.entry("RepairConfig", 2),
+            Map.entry("Retention", 1),
+            Map.entry("SecurityConfig", 1),
+            Map.entry("ServerLimits", 1),
+            Map.entry("StorageConfig", 2),
+            Map.entry("StreamConfig", 2),
+            Map.entry("TlsConfig", 1),
+            Map.entry("TlsSettings", 1),
+            Map.entry("WriterConfig", 2),
+            Map.entry("WriterOptions", 1));
+
+    /** One type of each API package. API types in other packages are those with a heading in the list. */
     private static final List<Class<?>> PACKAGES = List.of(
             LedgerClient.class,
             LogStream.class,
@@ -71,51 +89,28 @@ final class PromisesTest {
             TestCluster.class,
             MetricsBinder.class);
 
-    /** What applications name in other packages. */
-    private static final List<Class<?>> TYPES = List.of(
-            AdminServer.class,
-            AuthProvider.class,
-            BookieException.class,
-            ClientConfig.class,
-            ConfigProblems.class,
-            EmbeddedBookies.class,
-            LedgerClients.class,
-            MetaException.class,
-            NamespaceConfig.class,
-            Namespaces.class,
-            NettyTransport.class,
-            ProxyClientConfig.class,
-            TlsException.class,
-            TransportException.class,
-            ZooKeeperMetaStore.class);
-
     private static final Pattern METERS = Pattern.compile("^\\| (`.+?`) \\| ([^|]*)\\|", Pattern.MULTILINE);
     private static final Pattern METER = Pattern.compile("`([a-z.]+)`");
 
-    private static final Map<String, Set<String>> promised = new TreeMap<>(); // a heading, and the lines below it
-    private static final Map<String, Set<String>> today = new TreeMap<>();
-    private static final Map<String, PublicType> types = new TreeMap<>();
+    /** What exists today apart from Java types: commands, settings, exit codes, gRPC calls and metrics. */
+    private static final PromiseList operations = new PromiseList();
+
+    private static PromiseList api;
+    private static PromiseList frozen;
+    private static PromiseList knownLeaks;
+    private static ApiGuard guard;
 
     @BeforeAll
-    static void look() throws Exception {
-        try (InputStream list = PromisesTest.class.getResourceAsStream("promises.txt")) {
-            Set<String> lines = Set.of();
-            for (String line : new String(list.readAllBytes(), StandardCharsets.UTF_8)
-                    .lines()
-                    .toList()) {
-                if (line.startsWith(" ")) {
-                    lines.add(line.strip());
-                } else {
-                    lines = promised.computeIfAbsent(line, heading -> new TreeSet<>());
-                }
-            }
+    static void collect() throws Exception {
+        api = PromiseList.read("promises.txt");
+        frozen = PromiseList.read("promises-frozen.txt");
+        knownLeaks = PromiseList.read("promises-leaks.txt");
+        List<Class<?>> candidates = new ArrayList<>();
+        for (Class<?> one : PACKAGES) {
+            candidates.addAll(beside(one));
         }
-        types();
-        types.forEach((name, type) -> {
-            Set<String> lines = type.declared();
-            lines.removeAll(asked(name, type));
-            today.put(name, lines);
-        });
+        guard = new ApiGuard(candidates, api, frozen);
+
         commands("daybook", Main.commandLine());
         Set<String> settings = section("settings");
         for (ConfigSetting setting : ConfigFile.settings(ConfigTree.builder("").build())) {
@@ -130,73 +125,90 @@ final class PromisesTest {
 
     @Test
     void everythingThatWasPromisedIsThere() {
-        List<String> gone = new ArrayList<>();
-        promised.forEach((heading, lines) -> {
-            PublicType type = types.get(heading);
-            Set<String> there = type == null ? today.getOrDefault(heading, Set.of()) : type.all();
-            lines.stream().filter(line -> !there.contains(line)).forEach(line -> gone.add(heading + ": " + line));
-        });
-
-        assertThat(gone)
-                .as("what programs and scripts may use: keep it, as a thin delegate if need be")
+        assertThat(api.plus(frozen).missingFrom(guard.available().plus(operations)))
+                .as("promised but gone: restore it, as a deprecated delegate if necessary")
                 .isEmpty();
     }
 
     @Test
-    void nothingNewIsAskedOfThoseWhoImplementAnInterface() {
-        List<String> asked = new ArrayList<>();
-        types.forEach((name, type) -> asked(name, type).forEach(method -> asked.add(name + ": " + method)));
-
-        assertThat(asked).as("new methods without a body: give them one").isEmpty();
+    void noPromisedInterfaceGainsAnAbstractMethod() {
+        assertThat(guard.newAbstractMethods())
+                .as("new abstract methods break existing implementations: give them a default")
+                .isEmpty();
     }
 
     @Test
-    void everythingPublicIsPromised() throws IOException {
-        Map<String, Set<String>> all = new TreeMap<>(promised);
-        int added = 0;
-        for (Map.Entry<String, Set<String>> section : today.entrySet()) {
-            Set<String> lines = new TreeSet<>(all.getOrDefault(section.getKey(), Set.of()));
-            int before = lines.size();
-            lines.addAll(section.getValue());
-            added += lines.size() - before;
-            all.put(section.getKey(), lines);
-        }
-        StringBuilder text = new StringBuilder();
-        all.forEach((heading, lines) -> {
-            text.append(heading).append('\n');
-            lines.forEach(line -> text.append("  ").append(line).append('\n'));
-        });
-        Path whole = Files.writeString(Path.of("target", "promises.txt"), text).toAbsolutePath();
+    void allOfTheApiIsListed() throws IOException {
+        PromiseList expected = api.plus(guard.expectedApi()).plus(operations);
+        Path updated = Files.writeString(Path.of("target", "promises.txt"), expected.toString());
 
-        assertThat(added)
+        assertThat(expected.missingFrom(api))
                 .as(
-                        "lines missing in dist/%s; add them with%ncp %s %s",
-                        LIST, whole, Path.of(LIST).toAbsolutePath())
-                .isZero();
+                        "new API: make it non-public, mark it @Internal, or promise it permanently with%ncp %s %s",
+                        updated.toAbsolutePath(), API_LIST.toAbsolutePath())
+                .isEmpty();
+    }
+
+    @Test
+    void noNewApiSignatureMentionsAnInternalType() {
+        assertThat(guard.leaks().missingFrom(knownLeaks))
+                .as("API signatures that mention an internal type: use an API type instead, or mark the member "
+                        + "@Internal (see docs/compatibility.md)")
+                .isEmpty();
+    }
+
+    @Test
+    void theClosedListsDoNotGrow() {
+        assertThat(knownLeaks.missingFrom(guard.leaks()))
+                .as("no longer leaks: remove them from promises-leaks.txt")
+                .isEmpty();
+        assertThat(knownLeaks.lineCount())
+                .as("lines in promises-leaks.txt, which accepts no new leaks")
+                .isEqualTo(LEAKS);
+        assertThat(frozen.lineCount())
+                .as("lines in promises-frozen.txt: new members of frozen types need no entry, and old ones stay")
+                .isEqualTo(FROZEN_LINES);
+    }
+
+    @Test
+    void frozenTypesAreMarkedInternalAndApiTypesAreNot() {
+        assertThat(guard.wrongMarks()).isEmpty();
+    }
+
+    @Test
+    void frozenTypesAreHiddenFromJavadoc() throws IOException {
+        Map<Class<?>, Long> typesPerFile = guard.frozenTypes().stream()
+                .collect(Collectors.groupingBy(each -> each.type().getNestHost(), Collectors.counting()));
+
+        for (Map.Entry<Class<?>, Long> file : typesPerFile.entrySet()) {
+            assertThat(source(file.getKey())
+                            .lines()
+                            .filter(line -> line.contains("* @hidden"))
+                            .count())
+                    .as(
+                            "@hidden tags in %s: each frozen type needs its own, even a nested one",
+                            file.getKey().getName())
+                    .isGreaterThanOrEqualTo(file.getValue());
+        }
+    }
+
+    @Test
+    void noConfigurationGainsAPublicConstructor() {
+        assertThat(guard.extraConstructors(CONSTRUCTORS))
+                .as("configurations grow through their builders: mark the canonical constructor @Internal and add no "
+                        + "other (see docs/compatibility.md)")
+                .isEmpty();
     }
 
     // ---- what there is
 
-    /** The types for applications, those that are listed, and all types of ours that their signatures lead to. */
-    private static void types() throws Exception {
-        List<Class<?>> open = new ArrayList<>(TYPES);
-        for (Class<?> one : PACKAGES) {
-            open.addAll(beside(one));
-        }
-        for (String heading : promised.keySet()) {
-            try {
-                open.add(Class.forName(heading, false, PromisesTest.class.getClassLoader()));
-            } catch (ClassNotFoundException gone) {
-                // no type at all, or one whose lines are missed below
-            }
-        }
-        while (!open.isEmpty()) {
-            Class<?> next = open.remove(open.size() - 1);
-            if (PublicType.isOurs(next) && !types.containsKey(next.getName())) {
-                PublicType type = new PublicType(next);
-                types.put(next.getName(), type);
-                open.addAll(type.leadsTo());
-            }
+    private static String source(Class<?> type) throws IOException {
+        String file = "src/main/java/" + type.getName().replace('.', '/') + ".java";
+        try (Stream<Path> modules = Files.list(Path.of(".."))) {
+            return Files.readString(modules.map(module -> module.resolve(file))
+                    .filter(Files::exists)
+                    .findFirst()
+                    .orElseThrow());
         }
     }
 
@@ -217,14 +229,6 @@ final class PromisesTest {
             }
             return found;
         }
-    }
-
-    /** Methods without a body that are new in a type known before. */
-    private static Set<String> asked(String name, PublicType type) {
-        Set<String> known = promised.getOrDefault(name, Set.of());
-        Set<String> asked = known.isEmpty() ? new TreeSet<>() : type.toImplement();
-        asked.removeAll(known);
-        return asked;
     }
 
     private static void commands(String name, CommandLine command) {
@@ -279,6 +283,6 @@ final class PromisesTest {
     }
 
     private static Set<String> section(String heading) {
-        return today.computeIfAbsent(heading, none -> new TreeSet<>());
+        return operations.section(heading);
     }
 }

@@ -1,14 +1,27 @@
 package io.daybook.cli;
 
+import io.daybook.base.Internal;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
+import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.ArrayList;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.lang.reflect.WildcardType;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,36 +41,63 @@ record PublicType(Class<?> type) {
         return named && type.getName().startsWith(OURS) && !type.getName().contains(".proto.");
     }
 
-    /** All lines, those of the types above it included. */
+    /** Whether the type or one that encloses it is marked {@link Internal}. */
+    boolean isMarkedInternal() {
+        return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getEnclosingClass)
+                .anyMatch(each -> each.isAnnotationPresent(Internal.class));
+    }
+
+    /** Returns all lines, including inherited and internal members and the bridge methods of covariant overrides. */
     Set<String> all() {
-        Set<String> lines = declared();
+        Set<String> lines = new TreeSet<>(signatures().keySet());
         for (Class<?> above : above(type)) {
             lines.add("is " + name(above));
         }
+        Stream.of(type.getConstructors()).forEach(constructor -> lines.add(line(constructor)));
         Stream.of(type.getMethods()).forEach(method -> lines.add(line(method)));
         Stream.of(type.getFields()).forEach(field -> lines.add(line(field)));
         return lines;
     }
 
-    /** Those that no other public type of ours has already. */
-    Set<String> declared() {
-        Set<String> lines = new TreeSet<>();
-        lines.add(type.isInterface() ? "interface" : "class");
-        parents(type).forEach(parent -> lines.add("is " + name(parent)));
+    /** Returns the type's own lines, except internal members, each with the types of ours that it mentions. */
+    Map<String, Set<Class<?>>> signatures() {
+        Map<String, Set<Class<?>>> lines = new TreeMap<>();
+        lines.put(type.isInterface() ? "interface" : "class", mentioned(Stream.of(type.getTypeParameters())));
+        Stream.concat(Stream.ofNullable(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces()))
+                .filter(parent -> !PLAIN.contains(raw(parent)))
+                .forEach(parent -> lines.put("is " + name(raw(parent)), mentioned(Stream.of(parent))));
         for (Constructor<?> constructor : type.getConstructors()) {
-            lines.add("new" + parameters(constructor));
+            if (!constructor.isAnnotationPresent(Internal.class)) {
+                lines.put(line(constructor), mentioned(typesOf(constructor)));
+            }
         }
         for (Method method : type.getMethods()) {
-            if (isOwn(method.getDeclaringClass()) && !OF_ALL.contains(method.getName())) {
-                lines.add(line(method));
+            if (isOwn(method.getDeclaringClass())
+                    && !OF_ALL.contains(method.getName())
+                    && !method.isAnnotationPresent(Internal.class)) {
+                lines.put(
+                        line(method),
+                        mentioned(Stream.concat(typesOf(method), Stream.of(method.getGenericReturnType()))));
             }
         }
         for (Field field : type.getFields()) {
-            if (isOwn(field.getDeclaringClass())) {
-                lines.add(line(field));
+            if (isOwn(field.getDeclaringClass()) && !field.isAnnotationPresent(Internal.class)) {
+                lines.put(line(field), mentioned(Stream.of(field.getGenericType())));
             }
         }
         return lines;
+    }
+
+    /** Returns the lines of a record's public constructors, without the canonical one if that is marked internal. */
+    Set<String> constructorsExceptInternalCanonical() {
+        Object[] components = Stream.of(type.getRecordComponents())
+                .map(RecordComponent::getType)
+                .toArray();
+        return Stream.of(type.getConstructors())
+                .filter(each -> !(each.isAnnotationPresent(Internal.class)
+                        && Arrays.equals(each.getParameterTypes(), components)))
+                .map(PublicType::line)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** The lines of methods that others who implement it have to write. */
@@ -69,20 +109,47 @@ record PublicType(Class<?> type) {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** The types that its signatures name, and those within it. */
-    List<Class<?>> leadsTo() {
-        List<Class<?>> found = new ArrayList<>(above(type));
-        found.addAll(List.of(type.getClasses()));
-        for (Constructor<?> constructor : type.getConstructors()) {
-            found.addAll(List.of(constructor.getParameterTypes()));
+    private static Stream<Type> typesOf(Executable executable) {
+        return Stream.<Type[]>of(
+                        executable.getTypeParameters(),
+                        executable.getGenericParameterTypes(),
+                        executable.getGenericExceptionTypes())
+                .flatMap(Stream::of);
+    }
+
+    /** Returns our classes within these types: as themselves, array elements, type arguments or bounds. */
+    private static Set<Class<?>> mentioned(Stream<? extends Type> types) {
+        Set<Class<?>> found = new LinkedHashSet<>();
+        Set<Type> seen = new HashSet<>();
+        Deque<Type> open = new ArrayDeque<>(types.toList());
+        while (!open.isEmpty()) {
+            Type next = open.remove();
+            if (!seen.add(next)) {
+                continue;
+            }
+            if (next instanceof Class<?> plain) {
+                if (plain.isArray()) {
+                    open.add(plain.getComponentType());
+                } else if (plain.getName().startsWith(OURS)) {
+                    found.add(plain);
+                }
+            } else if (next instanceof ParameterizedType generic) {
+                open.add(generic.getRawType());
+                open.addAll(List.of(generic.getActualTypeArguments()));
+            } else if (next instanceof GenericArrayType array) {
+                open.add(array.getGenericComponentType());
+            } else if (next instanceof WildcardType wildcard) {
+                open.addAll(List.of(wildcard.getUpperBounds()));
+                open.addAll(List.of(wildcard.getLowerBounds()));
+            } else {
+                open.addAll(List.of(((TypeVariable<?>) next).getBounds()));
+            }
         }
-        for (Method method : type.getMethods()) {
-            found.add(method.getReturnType());
-            found.addAll(List.of(method.getParameterTypes()));
-        }
-        Stream.of(type.getFields()).map(Field::getType).forEach(found::add);
-        found.replaceAll(each -> each.isArray() ? each.getComponentType() : each);
         return found;
+    }
+
+    private static Class<?> raw(Type parent) {
+        return (Class<?>) (parent instanceof ParameterizedType generic ? generic.getRawType() : parent);
     }
 
     /** What is inherited from a type that programs cannot name counts as this one's. */
@@ -106,6 +173,10 @@ record PublicType(Class<?> type) {
                 .toList();
     }
 
+    private static String line(Constructor<?> constructor) {
+        return "new" + parameters(constructor);
+    }
+
     private static String line(Method method) {
         return kind(method.getModifiers()) + method.getName() + parameters(method) + " " + name(method.getReturnType());
     }
@@ -123,7 +194,7 @@ record PublicType(Class<?> type) {
     }
 
     /** Without its package: a type of ours that moves to another one is missed by its heading. */
-    private static String name(Class<?> type) {
+    static String name(Class<?> type) {
         return type.isArray()
                 ? name(type.getComponentType()) + "[]"
                 : type.getName().substring(type.getName().lastIndexOf('.') + 1);

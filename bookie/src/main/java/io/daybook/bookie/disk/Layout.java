@@ -1,5 +1,6 @@
 package io.daybook.bookie.disk;
 
+import io.daybook.base.Internal;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.InvalidPathException;
@@ -28,7 +29,9 @@ import java.util.List;
  * @param data directory of entry logs and index; may be the same one
  * @param moreData further directories of entry logs
  * @param moreJournals directories of further journals
+ * @hidden
  */
+@Internal
 public record Layout(Path journal, Path data, List<Path> moreData, List<Path> moreJournals) {
     private static final String JOURNAL_PREFIX = "journal-";
     private static final String JOURNAL_SUFFIX = ".log";

@@ -1,5 +1,6 @@
 package io.daybook.bookie.server;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Futures;
@@ -40,7 +41,10 @@ import org.jspecify.annotations.Nullable;
  * A bookie with everything it stands on for real: threads, sockets, disks, ZooKeeper. Several may live in one process.
  *
  * <p><b>Threads.</b> Safe from any; futures complete on a thread of the bookie's, or of its end.
+ *
+ * @hidden
  */
+@Internal
 public final class BookieProcess {
     /** Exit status after a loop ended because of a bug. */
     public static final int EXIT_BROKEN = 21;

@@ -1,5 +1,6 @@
 package io.daybook.bookie.server;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 
@@ -12,7 +13,9 @@ import io.daybook.base.error.Check;
  * @param connections open connections; further ones take the place of idle ones or are closed at once
  * @param pollsPerConnection long polls parked by one connection; further ones are told BUSY
  * @param residentLedgers ledgers with their state in memory, all loops together, before idle ones are forgotten
+ * @hidden
  */
+@Internal
 public record ServerLimits(
         DataSize connectionBytes,
         DataSize totalBytes,

@@ -1,5 +1,6 @@
 package io.daybook.base.config;
 
+import io.daybook.base.Internal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -10,7 +11,10 @@ import java.util.List;
  * <p>Nothing here throws for a user's mistake: a missing, unparsable or out-of-bounds value is recorded as a problem (with
  * file and line where known) and the default, or a harmless stand-in, is returned, so that one load reports all
  * problems. Keys that nobody asked for are reported with the nearest key that was. One thread only.
+ *
+ * @hidden
  */
+@Internal
 public interface ConfigSection {
 
     /** The section below this one; empty if the file does not have it. */

@@ -1,9 +1,15 @@
 package io.daybook.base.exec;
 
+import io.daybook.base.Internal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Told of an exception that left a task or a thread: a bug, after which the component it happened in must stop. */
+/**
+ * Told of an exception that left a task or a thread: a bug, after which the component it happened in must stop.
+ *
+ * @hidden
+ */
+@Internal
 @FunctionalInterface
 public interface FailureHandler {
 
@@ -19,7 +25,11 @@ public interface FailureHandler {
         return LoggedFailure.INSTANCE;
     }
 
-    /** The default handler, apart so that an interface needs no public logger. */
+    /**
+     * The default handler, apart so that an interface needs no public logger.
+     *
+     * @hidden
+     */
     enum LoggedFailure implements FailureHandler {
         INSTANCE;
 

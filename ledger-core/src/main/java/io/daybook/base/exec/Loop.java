@@ -1,5 +1,6 @@
 package io.daybook.base.exec;
 
+import io.daybook.base.Internal;
 import io.daybook.base.time.Clock;
 import java.time.Duration;
 import java.util.Objects;
@@ -15,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> {@link #execute}, {@link #schedule}, {@link #inLoop}, {@link #promise} are safe from any thread.
  * Tasks of one submitting thread run in the order they were submitted. An exception that leaves a task is a bug: the loop
  * hands it to its owner's failure handler, and ends. Its promises fail then, so that nobody waits for ever.
+ *
+ * @hidden
  */
+@Internal
 public interface Loop extends Executor {
 
     /** A short name for logs, such as {@code db-loop-3}. */
@@ -99,7 +103,11 @@ public interface Loop extends Executor {
         }
     }
 
-    /** A task waiting for its time. */
+    /**
+     * A task waiting for its time.
+     *
+     * @hidden
+     */
     interface Timer {
 
         /** Forgets the task if it has not started; only effective without a race when called on the loop itself. */

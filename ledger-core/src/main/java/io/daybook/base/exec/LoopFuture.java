@@ -1,5 +1,6 @@
 package io.daybook.base.exec;
 
+import io.daybook.base.Internal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -8,7 +9,10 @@ import java.util.concurrent.TimeoutException;
 /**
  * A future that a loop completes. To wait for it on a thread that serves connections would stop the very thread that has to complete it, for ever: {@link
  * #join} and {@link #get} throw IllegalStateException there unless the result has come already. So do those of the stages made from it.
+ *
+ * @hidden
  */
+@Internal
 public class LoopFuture<T> extends CompletableFuture<T> {
 
     @Override

@@ -1,8 +1,14 @@
 package io.daybook.base.exec;
 
+import io.daybook.base.Internal;
 import java.util.List;
 
-/** A fixed set of loops over which ledgers and streams are spread by the hash of their id. */
+/**
+ * A fixed set of loops over which ledgers and streams are spread by the hash of their id.
+ *
+ * @hidden
+ */
+@Internal
 public record Loops(List<Loop> all) {
 
     public Loops {

@@ -1,5 +1,6 @@
 package io.daybook.base.exec;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.BrokenInvariantException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The stage methods return promises of the same loop, except the {@code *Async} variants, which leave the loop. A
  * stage that waits for a second future, as {@link #thenCompose} does, completes on the thread that completes that
  * future. Pass a future of another thread through {@link Loop#adopt} first.
+ *
+ * @hidden
  */
+@Internal
 public class Promise<T> extends LoopFuture<T> {
     private final Loop loop;
 

@@ -1,10 +1,16 @@
 package io.daybook.base.seam;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Loop;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** One connection. All methods are for its loop only, but {@link #close()}, {@link #loop()} and {@link #peer()}. */
+/**
+ * One connection. All methods are for its loop only, but {@link #close()}, {@link #loop()} and {@link #peer()}.
+ *
+ * @hidden
+ */
+@Internal
 public interface Conn {
 
     /** The loop that owns this connection. */

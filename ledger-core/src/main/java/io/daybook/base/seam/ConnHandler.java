@@ -1,9 +1,15 @@
 package io.daybook.base.seam;
 
+import io.daybook.base.Internal;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** What happens on a connection, told on its loop. An exception that leaves a method closes the connection. */
+/**
+ * What happens on a connection, told on its loop. An exception that leaves a method closes the connection.
+ *
+ * @hidden
+ */
+@Internal
 public interface ConnHandler {
 
     /** One whole frame without its length; the handler takes {@code frame} over. */

@@ -1,6 +1,13 @@
 package io.daybook.base.seam;
 
-/** Where unpredictable numbers come from; split from the seed in a simulation. Safe from any thread. */
+import io.daybook.base.Internal;
+
+/**
+ * Where unpredictable numbers come from; split from the seed in a simulation. Safe from any thread.
+ *
+ * @hidden
+ */
+@Internal
 public interface Entropy {
 
     /** 64 random bits. */

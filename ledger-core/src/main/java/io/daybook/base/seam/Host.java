@@ -1,6 +1,13 @@
 package io.daybook.base.seam;
 
-/** The process a component runs in. */
+import io.daybook.base.Internal;
+
+/**
+ * The process a component runs in.
+ *
+ * @hidden
+ */
+@Internal
 public interface Host {
 
     /** A number that differs at each start of the process (R107). */

@@ -1,5 +1,6 @@
 package io.daybook.base.seam;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import java.time.Duration;
@@ -14,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * before deciding anything (R7).
  *
  * <p><b>Threads.</b> Safe from any thread; promises and watchers run on the loop the caller names.
+ *
+ * @hidden
  */
+@Internal
 public interface MetaStore extends AutoCloseable {
 
     /** After which everybody who logs in makes protected nodes, where the root of the cluster is protected. */
@@ -91,7 +95,11 @@ public interface MetaStore extends AutoCloseable {
     @Override
     void close();
 
-    /** How long a node lives. */
+    /**
+     * How long a node lives.
+     *
+     * @hidden
+     */
     enum Mode {
         PERSISTENT,
         /** Removed when the session that made it ends. */
@@ -108,25 +116,41 @@ public interface MetaStore extends AutoCloseable {
      * @param childrenVersion grows with each child made or removed
      * @param createdMillis creation time by the store's clock, ms since the epoch
      * @param ephemeralOwner session that owns the node, 0 if persistent
+     * @hidden
      */
     record Node(byte[] data, int version, int childrenVersion, long createdMillis, long ephemeralOwner) {}
 
-    /** One part of a {@link #multi}. */
+    /**
+     * One part of a {@link #multi}.
+     *
+     * @hidden
+     */
     sealed interface Op {
 
         String path();
 
+        /** @hidden */
         record Create(String path, byte[] data, Mode mode) implements Op {}
 
+        /** @hidden */
         record Set(String path, byte[] data, int expectedVersion) implements Op {}
 
+        /** @hidden */
         record Delete(String path, int expectedVersion) implements Op {}
 
-        /** Only asserts that the node exists with this version. */
+        /**
+         * Only asserts that the node exists with this version.
+         *
+         * @hidden
+         */
         record CheckVersion(String path, int expectedVersion) implements Op {}
     }
 
-    /** State of the session. */
+    /**
+     * State of the session.
+     *
+     * @hidden
+     */
     enum Session {
         CONNECTED,
         /** No server answers; the session may still live. */
@@ -137,12 +161,20 @@ public interface MetaStore extends AutoCloseable {
         CLOSED
     }
 
-    /** Told of changes of the session. */
+    /**
+     * Told of changes of the session.
+     *
+     * @hidden
+     */
     interface SessionListener {
         void onSession(Session state);
     }
 
-    /** Something to stop being told of. */
+    /**
+     * Something to stop being told of.
+     *
+     * @hidden
+     */
     interface Watch {
         void close();
     }

@@ -1,9 +1,14 @@
 package io.daybook.base.seam;
 
+import io.daybook.base.Internal;
+
 /**
  * Marks and choices inside the code that a simulation uses: which branches were taken, and rare choices made common. In production
  * marks do nothing and every decision is 0.
+ *
+ * @hidden
  */
+@Internal
 public interface Probe {
 
     /** The probe of production. */

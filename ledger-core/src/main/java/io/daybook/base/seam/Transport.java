@@ -1,5 +1,6 @@
 package io.daybook.base.seam;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import java.time.Duration;
@@ -9,7 +10,10 @@ import java.time.Duration;
  *
  * <p>The frame limit is set where the transport is made; it bounds the whole frame including its length. A frame that
  * announces more, or a negative or zero length, closes the connection as soon as the length has been read.
+ *
+ * @hidden
  */
+@Internal
 public interface Transport extends AutoCloseable {
 
     /**
@@ -38,6 +42,7 @@ public interface Transport extends AutoCloseable {
      *
      * @param id its id, which its certificate must say if it says any
      * @param tls whether it speaks TLS from the first byte, and nothing else
+     * @hidden
      */
     record Peer(HostPort address, String id, boolean tls) {}
 
@@ -45,7 +50,11 @@ public interface Transport extends AutoCloseable {
     @Override
     void close();
 
-    /** Names the handler of a new connection. */
+    /**
+     * Names the handler of a new connection.
+     *
+     * @hidden
+     */
     interface Acceptor {
 
         /** Called on the connection's loop before any of its frames. */
@@ -55,7 +64,11 @@ public interface Transport extends AutoCloseable {
         default void onRefused(HostPort peer, TransportException why) {}
     }
 
-    /** An open listening address. */
+    /**
+     * An open listening address.
+     *
+     * @hidden
+     */
     interface Listener {
 
         /** The address with the port that was really bound. */

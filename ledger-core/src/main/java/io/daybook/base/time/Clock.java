@@ -1,6 +1,13 @@
 package io.daybook.base.time;
 
-/** Tells monotonic and wall time; one of the few doors to the outside world. Safe from any thread. */
+import io.daybook.base.Internal;
+
+/**
+ * Tells monotonic and wall time; one of the few doors to the outside world. Safe from any thread.
+ *
+ * @hidden
+ */
+@Internal
 public interface Clock {
 
     /** Nanoseconds on a clock that never goes back; only differences mean something. */

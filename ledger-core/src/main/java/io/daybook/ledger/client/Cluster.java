@@ -1,5 +1,6 @@
 package io.daybook.ledger.client;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -22,7 +23,10 @@ import java.util.Objects;
 /**
  * One program's way to a cluster: a thread, sockets and a session with the metadata store, opened and closed together. Ledger clients are opened over it
  * and closed before it. Safe from any thread.
+ *
+ * @hidden
  */
+@Internal
 public final class Cluster implements AutoCloseable {
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -23,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  * @param tree how ledger nodes are named
  * @param instanceId a random text that tells this cluster from one made later at the same place; null if an ancient cluster has none
  * @param ownRoot path of the nodes that stock software does not know; see {@link OwnRoot}
+ * @hidden
  */
+@Internal
 public record ClusterLayout(
         String root, LedgerTree tree, @Nullable String instanceId, String ownRoot) {
     private static final byte[] EMPTY = {};

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.ledger.LedgerId;
 import java.util.List;
 
@@ -8,7 +9,10 @@ import java.util.List;
  *
  * <p>Ids are written in decimal with leading zeros and cut into groups; the last group carries an {@code L}. Format:
  * docs/formats/metadata.md.
+ *
+ * @hidden
  */
+@Internal
 public enum LedgerTree {
 
     /** All ledgers in one node, ten digits. */

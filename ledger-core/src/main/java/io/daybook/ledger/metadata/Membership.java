@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.ledger.BookieId;
 import java.util.Collections;
 import java.util.Set;
@@ -14,7 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param writable bookies that take new ledgers, by id
  * @param readOnly bookies that only serve what they have, by id; one that is changing over counts as read-only
  * @param current false while the metadata store cannot be asked: then this is the last list that was read, which stays in use
+ * @hidden
  */
+@Internal
 public record Membership(
         SortedMap<BookieId, RegisteredBookie> writable,
         SortedMap<BookieId, RegisteredBookie> readOnly,

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.BookieId;
 import java.util.Collections;
@@ -18,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param readOnly whether it takes no new ledgers
  * @param properties everything it published, by key
  * @param admin where its admin server listens; null if it has none
+ * @hidden
  */
+@Internal
 public record RegisteredBookie(
         BookieId id,
         @Nullable HostPort address,

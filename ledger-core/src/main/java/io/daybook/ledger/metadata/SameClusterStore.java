@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -26,7 +27,10 @@ import org.slf4j.LoggerFactory;
  * UNAVAILABLE, so that nothing is made in an empty tree. Once the old id is back, all goes on. A cluster that never had an id is the same as long as it has none.
  *
  * <p><b>Threads.</b> As {@link MetaStore}.
+ *
+ * @hidden
  */
+@Internal
 public final class SameClusterStore implements MetaStore {
     private static final Logger LOG = LoggerFactory.getLogger(SameClusterStore.class);
 

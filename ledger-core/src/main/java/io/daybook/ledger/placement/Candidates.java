@@ -1,5 +1,6 @@
 package io.daybook.ledger.placement;
 
+import io.daybook.base.Internal;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.Membership;
 import java.util.ArrayList;
@@ -12,7 +13,9 @@ import java.util.List;
  * @param writable take new ledgers
  * @param readOnly registered, but only serve what they have
  * @param topology where they stand
+ * @hidden
  */
+@Internal
 public record Candidates(List<BookieId> writable, List<BookieId> readOnly, Topology topology) {
 
     /** Nobody is known. */

@@ -1,5 +1,6 @@
 package io.daybook.ledger.placement;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.ledger.BookieId;
 import java.util.Collections;
@@ -16,7 +17,9 @@ import java.util.stream.Collectors;
  * @param wanted how many were asked for
  * @param passedOver every other known bookie with the reason it was not eligible, in words
  * @param rule what made it impossible to find more although bookies were left, in words; empty if it was the number of bookies
+ * @hidden
  */
+@Internal
 public record Choice(List<BookieId> bookies, int wanted, Map<BookieId, String> passedOver, String rule) {
 
     /** Bookies that a message names; of more it gives the number. */

@@ -1,9 +1,15 @@
 package io.daybook.ledger.placement;
 
+import io.daybook.base.Internal;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.Labels;
 
-/** What may fail as a whole, taking every bookie in it along. */
+/**
+ * What may fail as a whole, taking every bookie in it along.
+ *
+ * @hidden
+ */
+@Internal
 public enum FailureDomain {
     RACK {
         @Override

@@ -1,5 +1,6 @@
 package io.daybook.ledger.placement;
 
+import io.daybook.base.Internal;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Replication;
 import java.util.List;
@@ -9,7 +10,10 @@ import java.util.Map;
  * Chooses bookies for fragments. An implementation is used by one loop at a time and answers inside the call.
  *
  * <p>Whatever the policy: chosen bookies are registered and writable, distinct, and none of {@code excluded} (R5, R46).
+ *
+ * @hidden
  */
+@Internal
 public interface PlacementPolicy {
 
     /**

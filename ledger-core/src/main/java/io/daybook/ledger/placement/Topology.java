@@ -1,5 +1,6 @@
 package io.daybook.ledger.placement;
 
+import io.daybook.base.Internal;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.Labels;
 import io.daybook.ledger.metadata.Membership;
@@ -16,7 +17,9 @@ import java.util.TreeMap;
  *
  * @param present labels of the bookies that are registered
  * @param departed last labels of at most {@link #DEPARTED_MAX} bookies that were registered before
+ * @hidden
  */
+@Internal
 public record Topology(SortedMap<BookieId, Labels> present, SortedMap<BookieId, Labels> departed) {
 
     /** Departed bookies that are remembered; of more than that some count as standing alone. */

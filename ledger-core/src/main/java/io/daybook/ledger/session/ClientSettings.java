@@ -1,9 +1,16 @@
 package io.daybook.ledger.session;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.DataSize;
 import java.time.Duration;
 
-/** What writers, readers and recoveries take from the configuration of their client, {@code ClientConfig}, which explains each. */
+/**
+ * What writers, readers and recoveries take from the configuration of their client, {@code ClientConfig}, which
+ * explains each.
+ *
+ * @hidden
+ */
+@Internal
 public interface ClientSettings {
 
     Duration addTimeout();

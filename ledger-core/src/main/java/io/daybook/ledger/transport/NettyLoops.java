@@ -1,5 +1,6 @@
 package io.daybook.ledger.transport;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Loop;
@@ -29,7 +30,13 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The event loops of a process, on epoll where there is one and on the Java selector elsewhere. Close the transports that use them first. */
+/**
+ * The event loops of a process, on epoll where there is one and on the Java selector elsewhere. Close the transports
+ * that use them first.
+ *
+ * @hidden
+ */
+@Internal
 public final class NettyLoops implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NettyLoops.class);
     private static final Duration END_PATIENCE = Duration.ofSeconds(5);

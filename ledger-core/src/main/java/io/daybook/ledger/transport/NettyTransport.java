@@ -1,5 +1,6 @@
 package io.daybook.ledger.transport;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loop;
@@ -46,7 +47,10 @@ import org.slf4j.LoggerFactory;
  * Frames over TCP: the real twin of the {@link Transport} seam.
  *
  * <p>Loops given to it are those of its {@link NettyLoops}. Host names are looked up on a thread of its own, since that may block.
+ *
+ * @hidden
  */
+@Internal
 @SuppressWarnings("FutureReturnValueIgnored") // of closes, and of listeners that complete a promise themselves
 public final class NettyTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);

@@ -10,11 +10,17 @@ import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import io.daybook.base.Internal;
 import io.daybook.base.config.Secret;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** How this process reaches proxies: over which connections, and with which token. Safe from any thread. */
+/**
+ * How this process reaches proxies: over which connections, and with which token. Safe from any thread.
+ *
+ * @hidden
+ */
+@Internal
 public final class ProxyLinks implements AutoCloseable {
     private static final String PLAIN_SCHEME = "http://";
     private static final String TLS_SCHEME = "https://";

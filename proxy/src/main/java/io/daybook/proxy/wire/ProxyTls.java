@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.TlsProvider;
 import com.linecorp.armeria.common.util.TlsEngineType;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
+import io.daybook.base.Internal;
 import io.daybook.base.tls.PeerName;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsContexts;
@@ -20,7 +21,13 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** TLS between proxies and their clients. New connections use what the files hold then; those that exist stay as they are. Safe from any thread. */
+/**
+ * TLS between proxies and their clients. New connections use what the files hold then; those that exist stay as they
+ * are. Safe from any thread.
+ *
+ * @hidden
+ */
+@Internal
 public final class ProxyTls implements AutoCloseable {
     private static final String[] NEW_ONLY = {"TLSv1.3"};
     private static final String[] NEW_AND_OLD = {"TLSv1.3", "TLSv1.2"};

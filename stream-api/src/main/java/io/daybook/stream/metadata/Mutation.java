@@ -1,12 +1,16 @@
 package io.daybook.stream.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.stream.StreamException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One change of a stream's record that can be tried again whatever the store answered: when it is refused, what it does, and how to see that it has
  * been done. Pure functions.
+ *
+ * @hidden
  */
+@Internal
 public interface Mutation {
 
     /** For messages: "claim", "roll". */

@@ -1,5 +1,6 @@
 package io.daybook.stream.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.ledger.LedgerId;
 
@@ -20,7 +21,9 @@ import io.daybook.ledger.LedgerId;
  * @param createdMillis when it was listed
  * @param closedMillis when it was closed, 0 until then
  * @param closedByRecovery whether somebody other than its writer decided its end
+ * @hidden
  */
+@Internal
 public record SegmentInfo(
         long seq,
         LedgerId ledger,
@@ -110,7 +113,11 @@ public record SegmentInfo(
                 + ")";
     }
 
-    /** Where a segment is in its life. */
+    /**
+     * Where a segment is in its life.
+     *
+     * @hidden
+     */
     public enum State {
         /** Listed ahead of need; has data only if all before it ended. */
         NEXT,

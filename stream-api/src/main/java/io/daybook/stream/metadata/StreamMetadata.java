@@ -1,5 +1,6 @@
 package io.daybook.stream.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.ledger.LedgerId;
 import io.daybook.stream.StreamConfig;
@@ -30,7 +31,9 @@ import org.jspecify.annotations.Nullable;
  * @param garbage ledgers waiting for deletion
  * @param sealedOffset offset after the last record of a sealed stream, else −1
  * @param stored the message this was read from: fields this version does not know are written back from it
+ * @hidden
  */
+@Internal
 public record StreamMetadata(
         StreamId id,
         String name,
@@ -227,7 +230,11 @@ public record StreamMetadata(
         }
     }
 
-    /** Whether a stream lives. */
+    /**
+     * Whether a stream lives.
+     *
+     * @hidden
+     */
     public enum LifeState {
         ACTIVE,
         /** Ended for good; can be read. */

@@ -1,5 +1,6 @@
 package io.daybook.stream.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.ledger.LedgerId;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -15,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fencedDeleteDelayMillis ledgers whose writer was fenced wait so long for their deletion
  * @param readGraceMillis other ledgers wait so long
+ * @hidden
  */
+@Internal
 public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis) {
     private static final long LOST_OFFSETS = 1L << 32; // more than a segment has
     // The rest of the segments stays listed until some ledgers are deleted

@@ -1,5 +1,6 @@
 package io.daybook.stream.record;
 
+import io.daybook.base.Internal;
 import io.daybook.stream.Codec;
 import java.util.List;
 
@@ -24,7 +25,9 @@ import java.util.List;
  * @param lastTxid ordering number of the last record, or of the last one before a control batch
  * @param fence the application's fence after it
  * @param frames which records came from which producer, ascending
+ * @hidden
  */
+@Internal
 public record BatchHeader(
         boolean control,
         Codec codec,
@@ -82,6 +85,7 @@ public record BatchHeader(
      * @param sequence number of the append request, or of the first of several
      * @param firstRecordIndex index of its first record in the batch
      * @param recordCount its records
+     * @hidden
      */
     public record ProducerFrame(
             long producerId, int producerEpoch, long sequence, int firstRecordIndex, int recordCount) {}

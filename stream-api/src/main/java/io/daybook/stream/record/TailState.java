@@ -1,5 +1,7 @@
 package io.daybook.stream.record;
 
+import io.daybook.base.Internal;
+
 /**
  * What a stream's next batch must continue from.
  *
@@ -7,7 +9,9 @@ package io.daybook.stream.record;
  * @param timestamp of the last batch; the next one's is not smaller
  * @param txid last ordering number; 0 before the first record
  * @param fence the application's fence value, which never decreases
+ * @hidden
  */
+@Internal
 public record TailState(long nextOffset, long timestamp, long txid, long fence) {
 
     /** A stream nobody wrote to. */

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -31,7 +32,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Threads.</b> Safe from any thread; promises, watchers and listeners run on the loop the caller names. {@link #close} waits for the farewell to
  * the server, a second at most.
+ *
+ * @hidden
  */
+@Internal
 public final class ZooKeeperMetaStore implements MetaStore {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperMetaStore.class);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);

@@ -1,0 +1,21 @@
+package io.daybook.base;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Marks a type or member that is public for technical reasons and that applications should not use. The mark of a type
+ * also covers its nested types.
+ *
+ * <p>Some marked types are <em>frozen</em>: earlier releases exposed them, so the members they had then keep working.
+ * Anything else that is marked, including later members of a frozen type, may change or be removed in any release.
+ *
+ * <p>The absence of the mark does not make a type API. The API is defined in docs/compatibility.md.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.TYPE, ElementType.CONSTRUCTOR, ElementType.METHOD, ElementType.FIELD})
+public @interface Internal {}
