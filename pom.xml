@@ -59,6 +59,10 @@
     <micrometer.version>1.17.2</micrometer.version>
     <armeria.version>1.35.0</armeria.version>
     <grpc.version>1.83.0</grpc.version>
+    <!-- gRPC, Guava and protobuf-java-util ask for different versions of these three -->
+    <guava.version>33.6.0-jre</guava.version>
+    <gson.version>2.14.0</gson.version>
+    <errorprone.annotations.version>2.50.0</errorprone.annotations.version>
 
     <!-- The program -->
     <picocli.version>4.7.7</picocli.version>
@@ -196,8 +200,10 @@
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
-        <artifactId>protobuf-java</artifactId>
+        <artifactId>protobuf-bom</artifactId>
         <version>${protobuf.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.apache.zookeeper</groupId>
@@ -307,33 +313,39 @@
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-core</artifactId>
+        <artifactId>micrometer-bom</artifactId>
         <version>${micrometer.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-registry-prometheus</artifactId>
-        <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>com.linecorp.armeria</groupId>
-        <artifactId>armeria</artifactId>
+        <artifactId>armeria-bom</artifactId>
         <version>${armeria.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.linecorp.armeria</groupId>
-        <artifactId>armeria-grpc</artifactId>
-        <version>${armeria.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>io.grpc</groupId>
-        <artifactId>grpc-stub</artifactId>
+        <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-protobuf</artifactId>
-        <version>${grpc.version}</version>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone.annotations.version}</version>
       </dependency>
 
       <dependency>
@@ -347,20 +359,11 @@
         <version>${progressbar.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-core</artifactId>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson.dataformat</groupId>
-        <artifactId>jackson-dataformat-yaml</artifactId>
-        <version>${jackson.version}</version>
-        <exclusions>
-          <exclusion><!-- only its streaming parser is used -->
-            <groupId>com.fasterxml.jackson.core</groupId>
-            <artifactId>jackson-databind</artifactId>
-          </exclusion>
-        </exclusions>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>
@@ -584,6 +587,30 @@
                     <exclude>commons-logging:*</exclude>
                   </excludes>
                 </bannedDependencies>
+                <!-- One version of each library, and of each family of libraries that are released together -->
+                <dependencyConvergence />
+                <requireSameVersions>
+                  <dependencies>
+                    <dependency>io.grpc:*</dependency>
+                  </dependencies>
+                </requireSameVersions>
+                <requireSameVersions>
+                  <dependencies>
+                    <dependency>com.google.protobuf:*</dependency>
+                  </dependencies>
+                </requireSameVersions>
+                <requireSameVersions>
+                  <dependencies>
+                    <dependency>com.linecorp.armeria:*</dependency>
+                  </dependencies>
+                </requireSameVersions>
+                <requireSameVersions>
+                  <dependencies>
+                    <dependency>com.fasterxml.jackson.core:jackson-core</dependency>
+                    <dependency>com.fasterxml.jackson.core:jackson-databind</dependency>
+                    <dependency>com.fasterxml.jackson.data*:*</dependency>
+                  </dependencies>
+                </requireSameVersions>
               </rules>
             </configuration>
           </execution>

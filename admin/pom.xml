@@ -12,6 +12,10 @@
   <name>Daybook admin</name>
   <description>The HTTP server with which servers are watched and operated</description>
 
+  <properties>
+    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>
@@ -33,6 +37,23 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
+    </dependency>
+    <!-- Armeria needs the next four. Our BOM imports do not reach applications, which would get older versions. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-annotations</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jdk8</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jsr310</artifactId>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
