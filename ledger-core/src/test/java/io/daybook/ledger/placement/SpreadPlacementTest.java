@@ -18,7 +18,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 /** What rack-aware placement comes to in small clusters, against all that could have been chosen. */
-final class SpreadPlacementProperties {
+final class SpreadPlacementTest {
 
     @Property(tries = 400)
     void aNewEnsembleSpreadsAsWellAsAnyCould(@ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int minimum) {
