@@ -55,7 +55,14 @@ class HandingOverTest {
     }
 
     @Test
-    void aDrainedProxyHasNoStreamsAndItsWritersGoOn() {
+    void aDrainedProxyHasNoStreamsAndItsWritersGoOn() throws Exception {
+        // The test counts streams, so it cannot use proxies that own those of other tests.
+        try (RunningProxies own = new RunningProxies()) {
+            drainAndResume(own.start(ProxyConfig.DEFAULT), own.start(ProxyConfig.DEFAULT));
+        }
+    }
+
+    private static void drainAndResume(String first, String second) {
         assertThat(CALLS.states(first).join()) // so that each has heard of the other
                 .extracting(ProxyState::address)
                 .containsExactly(first, second);

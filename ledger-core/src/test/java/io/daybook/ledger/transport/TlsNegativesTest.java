@@ -33,9 +33,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -63,17 +61,18 @@ final class TlsNegativesTest {
     private static NettyLoops loops;
     private static TestAuthority authority;
     private static TestAuthority foreign;
+    private static NettyTransport server;
     private static HostPort bookie;
     private static NettyTransport client;
     private static final List<NettyTransport> transports = new ArrayList<>();
-    private static final BlockingQueue<String> refusals = new LinkedBlockingQueue<>();
 
     @BeforeAll
     static void found() throws IOException {
         loops = NettyLoops.start("test", 1, SystemClock.INSTANCE);
         authority = new TestAuthority(folder, "authority");
         foreign = new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign");
-        bookie = bookie(TlsMode.REQUIRED, authority.peer("bookie/b1"));
+        server = transport(TlsMode.REQUIRED, authority.peer("bookie/b1"));
+        bookie = listen(server, new Echoing());
         client = transport(TlsMode.REQUIRED, authority.peer("client/app"));
     }
 
@@ -95,8 +94,11 @@ final class TlsNegativesTest {
 
     /** Where somebody listens that sends every frame back, and notes whom it refuses. */
     private static HostPort bookie(TlsMode mode, TlsConfig files) {
-        return Awaiting.real(transport(mode, files).listen(ANY, new Echoing(), loop()))
-                .address();
+        return listen(transport(mode, files), new Echoing());
+    }
+
+    private static HostPort listen(NettyTransport transport, Echoing acceptor) {
+        return Awaiting.real(transport.listen(ANY, acceptor, loop())).address();
     }
 
     // ---- clients
@@ -121,8 +123,8 @@ final class TlsNegativesTest {
     private static DynamicTest client(String name, String reason, @Nullable Path file) {
         return DynamicTest.dynamicTest(name, () -> {
             TlsCredentials shown = name.equals("of a short key") ? weak() : file == null ? null : load(file);
-            refused(reason, () -> {
-                try (ForcedClient forced = ForcedClient.connect(bookie, shown, "TLSv1.3")) {
+            refused(reason, address -> {
+                try (ForcedClient forced = ForcedClient.connect(address, shown, "TLSv1.3")) {
                     forced.ask("hello");
                 }
             });
@@ -144,17 +146,18 @@ final class TlsNegativesTest {
     }
 
     private interface Attempt {
-        void run() throws Exception;
+        void run(HostPort address) throws Exception;
     }
 
     /** The client hears nothing but that it is refused. */
-    private static void refused(String reason, Attempt attempt) throws InterruptedException {
-        refusals.clear();
-        assertThatThrownBy(attempt::run)
+    private static void refused(String reason, Attempt attempt) {
+        Echoing acceptor = new Echoing();
+        HostPort address = listen(server, acceptor);
+        assertThatThrownBy(() -> attempt.run(address))
                 .isInstanceOf(IOException.class)
                 .satisfies(failure ->
                         assertThat(String.valueOf(failure.getMessage())).doesNotContain(reason));
-        assertThat(refusals.poll(10, TimeUnit.SECONDS)).containsIgnoringCase(reason);
+        assertThat(Awaiting.real(acceptor.refusal)).containsIgnoringCase(reason);
     }
 
     @TestFactory
@@ -164,9 +167,9 @@ final class TlsNegativesTest {
         return Stream.of(
                 DynamicTest.dynamicTest(
                         "TLS 1.2",
-                        () -> refused("TLSv1.2", () -> {
+                        () -> refused("TLSv1.2", address -> {
                             try (ForcedClient old = ForcedClient.connect(
-                                    bookie, load(authority.issue("client/o", b -> b)), "TLSv1.2")) {
+                                    address, load(authority.issue("client/o", b -> b)), "TLSv1.2")) {
                                 old.ask("hello");
                             }
                         })),
@@ -178,8 +181,9 @@ final class TlsNegativesTest {
 
     private static DynamicTest raw(String name, String reason, byte[] bytes) {
         return DynamicTest.dynamicTest(name, () -> {
-            refusals.clear();
-            try (Socket socket = new Socket(bookie.host(), bookie.port())) {
+            Echoing acceptor = new Echoing();
+            HostPort address = listen(server, acceptor);
+            try (Socket socket = new Socket(address.host(), address.port())) {
                 socket.getOutputStream().write(bytes);
                 if (reason.equals("closed")) {
                     socket.shutdownOutput();
@@ -189,7 +193,7 @@ final class TlsNegativesTest {
             } catch (SocketException reset) {
                 assertThat(reset).hasMessageContaining("reset");
             }
-            assertThat(refusals.poll(10, TimeUnit.SECONDS)).containsIgnoringCase(reason);
+            assertThat(Awaiting.real(acceptor.refusal)).containsIgnoringCase(reason);
         });
     }
 
@@ -259,6 +263,9 @@ final class TlsNegativesTest {
     }
 
     private static final class Echoing implements Transport.Acceptor {
+        // Not shared between tests: a refusal may be reported after the client has seen it.
+        private final CompletableFuture<String> refusal = new CompletableFuture<>();
+
         @Override
         public ConnHandler accept(Conn conn) {
             return new Echo();
@@ -266,7 +273,7 @@ final class TlsNegativesTest {
 
         @Override
         public void onRefused(HostPort peer, TransportException why) {
-            refusals.add(String.valueOf(why.getMessage()));
+            refusal.complete(String.valueOf(why.getMessage()));
         }
     }
 
