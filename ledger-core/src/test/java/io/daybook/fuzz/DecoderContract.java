@@ -9,12 +9,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Whatever bytes a decoder of the module is given, it reads them or throws what is documented, at once and in little memory.
+ * Checks that every decoder of a module either accepts an input or throws its documented exception, in bounded memory.
  *
- * <p>{@code -Dfuzz.seconds} and {@code -Dfuzz.seed} change how long each is tried, and with what; {@code -Dfuzz.only} names one target.
+ * <p>{@code -Dfuzz.inputs} and {@code -Dfuzz.seed} set the number of inputs and the seed of the default run, and {@code
+ * -Dfuzz.seconds} the duration of the coverage-guided run. {@code -Dfuzz.only} selects one target.
  */
 public abstract class DecoderContract {
     private static final long SEED = Long.getLong("fuzz.seed", 1);
+    private static final int INPUTS = Integer.getInteger("fuzz.inputs", 5_000);
     private static final String ONLY = System.getProperty("fuzz.only", "");
 
     private final Targets targets;
@@ -25,8 +27,7 @@ public abstract class DecoderContract {
 
     @TestFactory
     Stream<DynamicTest> readsOrRefusesWhatASeedMakesOfSamples() {
-        double seconds = Double.parseDouble(System.getProperty("fuzz.seconds", "2"));
-        return chosen().map(target -> dynamicTest(target.name(), () -> Fuzzer.run(target, SEED, seconds)));
+        return chosen().map(target -> dynamicTest(target.name(), () -> Fuzzer.run(target, SEED, INPUTS)));
     }
 
     /** Each in a process with a heap of 64 MiB. */

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Tries a decoder with its samples, and then with what a seed makes of them, for some time. An input that is refused with a new sentence got somewhere new, and
- * is changed further.
+ * Runs a decoder on its samples and then on a fixed number of seeded mutations. An input that is rejected with a new
+ * message has reached new code, so it is mutated further.
  */
 public final class Fuzzer {
     private static final int POOL_MAX = 512;
@@ -39,28 +39,29 @@ public final class Fuzzer {
     }
 
     /**
-     * Runs for {@code seconds} and tells how many inputs were tried.
+     * Tries the regression inputs, the samples and {@code inputs} mutations.
      *
      * @throws AssertionError with the input, if the decoder does what it must not
      */
-    public static long run(Target target, long seed, double seconds) throws InterruptedException {
+    public static void run(Target target, long seed, int inputs) throws InterruptedException {
         ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED); // it allocates for each byte that is read
         PrintStream errors = System.err;
         System.setErr(new PrintStream(OutputStream.nullOutputStream())); // damage is logged, a thousand times a second
         try {
-            return new Fuzzer(target, seed).run((long) (seconds * 1e9));
+            new Fuzzer(target, seed).run(inputs);
         } finally {
             ResourceLeakDetector.setLevel(level);
             System.setErr(errors);
         }
     }
 
-    private long run(long nanos) throws InterruptedException {
-        CompletableFuture<Long> tried = CompletableFuture.supplyAsync(() -> tries(nanos));
+    private void run(int inputs) throws InterruptedException {
+        CompletableFuture<Void> tried = CompletableFuture.runAsync(() -> tryAll(inputs));
         while (true) {
             try {
-                return tried.get(1, TimeUnit.SECONDS);
+                tried.get(1, TimeUnit.SECONDS);
+                return;
             } catch (TimeoutException running) {
                 if (thread != 0 && THREADS.getThreadCpuTime(thread) - since > STUCK_NANOS) {
                     throw Trial.failure(target, current, "seed " + seed, "does not end", null);
@@ -71,11 +72,9 @@ public final class Fuzzer {
         }
     }
 
-    private long tries(long nanos) {
+    private void tryAll(int inputs) {
         since = THREADS.getCurrentThreadCpuTime();
         thread = Thread.currentThread().getId();
-        long start = System.nanoTime();
-        long count = 0;
         for (byte[] input : target.regressions()) {
             attempt(input, "a line of its file");
         }
@@ -84,14 +83,12 @@ public final class Fuzzer {
             attempt(sample, "a sample");
         }
         Mutator mutator = new Mutator(seed);
-        while (System.nanoTime() - start < nanos) {
+        for (int i = 0; i < inputs; i++) {
             byte[] input = mutator.next(pool);
             if (attempt(input, "seed " + seed) && pool.size() < POOL_MAX) {
                 pool.add(input);
             }
-            count++;
         }
-        return count;
     }
 
     /** Whether the outcome was new. */

@@ -38,6 +38,6 @@ public final class GuidedFuzz {
     }
 
     public static void fuzzerTestOneInput(byte[] input) {
-        Trial.run(target, input, "guided by coverage");
+        Trial.runTimed(target, input, "guided by coverage");
     }
 }

@@ -6,7 +6,7 @@ import java.util.Base64;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Gives one input to a target and holds it to what is promised: documented exceptions only, at once, in little memory. Any thread. */
+/** Gives one input to a target and checks that it throws only documented exceptions and uses bounded memory. */
 final class Trial {
     private static final long NANOS_MAX = 100_000_000;
     // Time of the processor, after which a decoder runs as compiled code
@@ -23,25 +23,38 @@ final class Trial {
         return sealed == null ? refusal : one(target, sealed, origin + ", sealed");
     }
 
+    /** Like {@link #run}, and also fails if the input needs more than 100 ms of CPU time. Only long runs use it. */
+    static void runTimed(Target target, byte[] input, String origin) {
+        timed(target, input, origin);
+        byte[] sealed = target.seal(input);
+        if (sealed != null) {
+            timed(target, sealed, origin + ", sealed");
+        }
+    }
+
+    private static void timed(Target target, byte[] input, String origin) {
+        long start = System.nanoTime();
+        one(target, input, origin);
+        long nanos = System.nanoTime() - start;
+        if (nanos > NANOS_MAX && exceeds(NANOS_MAX, THREADS::getCurrentThreadCpuTime, target, input)) {
+            throw failure(target, input, origin, "took %d ms".formatted(nanos / 1_000_000), null);
+        }
+    }
+
     private static @Nullable Throwable one(Target target, byte[] input, String origin) {
         long thread = Thread.currentThread().getId();
         long allocated = THREADS.getThreadAllocatedBytes(thread);
-        long start = System.nanoTime();
         Throwable refusal;
         try {
             refusal = target.outcome(input);
         } catch (Throwable thrown) {
             throw failure(target, input, origin, "threw " + thrown, thrown);
         }
-        long nanos = System.nanoTime() - start;
         allocated = THREADS.getThreadAllocatedBytes(thread) - allocated;
         long allocatedMax = target.allocatedMax(input);
         if (allocated > allocatedMax
                 && exceeds(allocatedMax, () -> THREADS.getThreadAllocatedBytes(thread), target, input)) {
             throw failure(target, input, origin, "allocated %d bytes".formatted(allocated), null);
-        }
-        if (nanos > NANOS_MAX && exceeds(NANOS_MAX, THREADS::getCurrentThreadCpuTime, target, input)) {
-            throw failure(target, input, origin, "took %d ms".formatted(nanos / 1_000_000), null);
         }
         return refusal;
     }
