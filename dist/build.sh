@@ -1,6 +1,6 @@
 # Read by ./daybook in the source tree: builds the program when it is stale, and says in $jars where it is. Commands that need the sources end here:
 #
-#   ./daybook test [--all]       the tests; --all adds the long ones
+#   ./daybook test [--all]       the tests; --all adds the long, external and benchmark tests
 #   ./daybook package            archive, Debian package and Maven repository
 #   ./daybook bench micro …      the hot paths one by one; takes the options of JMH, such as -prof gc and the name of a class
 #
@@ -113,23 +113,9 @@ keep_classes() {
     "$java" "-XX:ArchiveClassesAtExit=$archive" io.daybook.cli.Rehearsal >>"$log" 2>&1 </dev/null || rm -f "$archive"
 }
 
-# Every skipped test with its reason, then the counts, from Surefire's reports.
+# Prints the slowest classes, the failed and skipped tests and the totals, from Surefire's reports.
 summary() {
-    find "$root"/*/target/surefire-reports -name 'TEST-*.xml' 2>/dev/null | while IFS= read -r report; do cat "$report"; echo; done |
-        awk '
-            function attribute(name,   text) {
-                if (!match($0, "[ ]" name "=\"[^\"]*\"")) return ""
-                text = substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4)
-                gsub(/&#10;/, " ", text); gsub(/&quot;/, "\"", text); gsub(/&lt;/, "<", text); gsub(/&gt;/, ">", text)
-                gsub(/&amp;/, "\\&", text)
-                return text
-            }
-            /<testcase / { class = attribute("classname"); name = attribute("name"); tests++; bad = 0 }
-            /<skipped/ { skipped++; why = attribute("message") }
-            /<skipped/ && why == "" && match($0, /TestAbortedException: .*/) { why = substr($0, RSTART + 22) }
-            /<skipped/ { print "skipped: " class "." name ": " (why == "" ? "no reason given" : why) }
-            (/<failure/ || /<error/) && !bad { failed++; bad = 1 }
-            END { printf "Tests: %d passed, %d failed, %d skipped\n", tests - failed - skipped, failed, skipped }'
+    find "$root"/*/target/surefire-reports -name 'TEST-*.xml' -exec cat {} + 2>/dev/null | LC_ALL=C awk -f "$root/dist/test-summary.awk"
 }
 
 run_tests() {
@@ -139,7 +125,7 @@ run_tests() {
             --all) long=-Dlong ;;
             -h | --help)
                 echo "Usage: daybook test [--all]"
-                echo "Builds everything with all checks and runs the tests; --all adds the tests tagged \"long\"."
+                echo "Builds everything with all checks and runs the tests. --all adds those tagged long, external or benchmark."
                 exit 0
                 ;;
             *)
@@ -150,11 +136,12 @@ run_tests() {
     done
     find_maven
     rm -rf "$root"/*/target/surefire-reports # reports of tests that no longer exist would be counted
+    # Independent modules build in parallel, except with --all, whose benchmarks need the whole machine.
     # shellcheck disable=SC2086
-    (cd "$root" && mvn -B ${DAYBOOK_MAVEN_OPTS:-} $long verify)
+    (cd "$root" && mvn -B ${long:--T2} ${DAYBOOK_MAVEN_OPTS:-} verify)
     code=$?
     echo
-    [ -n "$long" ] || echo "skipped: tests tagged \"long\", because --all was not given"
+    [ -n "$long" ] || echo "Not run without --all: the tests tagged long, external or benchmark."
     summary
     exit $code
 }

@@ -1,0 +1,49 @@
+# Summarizes Surefire's XML reports, given on standard input, for `./daybook test`.
+
+function attribute(name,    text) {
+    if (!match($0, " " name "=\"[^\"]*\"")) return ""
+    text = substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4)
+    gsub(/&#10;/, " ", text); gsub(/&quot;/, "\"", text); gsub(/&lt;/, "<", text); gsub(/&gt;/, ">", text)
+    gsub(/&amp;/, "\\&", text)
+    return text
+}
+
+/<testsuite / {
+    suite = attribute("name")
+    seconds[suite] = attribute("time") + 0
+    sum = 0
+}
+
+/<testcase / {
+    test = attribute("classname") "." attribute("name")
+    tests++
+    counted = 0
+    # If two engines run a class, its report has the time of only one of them.
+    sum += attribute("time")
+    if (sum > seconds[suite]) seconds[suite] = sum
+}
+
+/<skipped/ {
+    skipped++
+    reason = attribute("message")
+    if (reason == "" && match($0, /TestAbortedException: .*/)) reason = substr($0, RSTART + 22)
+    notes = notes "Skipped: " test ": " (reason == "" ? "no reason given" : reason) "\n"
+}
+
+/<(failure|error)[ >\/]/ && !counted {
+    failed++
+    counted = 1
+    notes = notes "Failed: " test "\n"
+}
+
+END {
+    if (tests) print "Slowest test classes:"
+    for (rank = 0; rank < 20; rank++) {
+        slowest = ""
+        for (suite in seconds) if (slowest == "" || seconds[suite] > seconds[slowest]) slowest = suite
+        if (slowest == "") break
+        printf "%8.1f s  %s\n", seconds[slowest], slowest
+        delete seconds[slowest]
+    }
+    printf "%sTests: %d passed, %d failed, %d skipped\n", notes, tests - failed - skipped, failed, skipped
+}
