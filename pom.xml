@@ -85,6 +85,8 @@
 
     <!-- Checks -->
     <errorprone.version>2.42.0</errorprone.version><!-- 2.43 and later want JDK 21 -->
+    <!-- The advisory checks never fail a build and double the compile time, so they run only with -Dlong -->
+    <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
 
@@ -108,9 +110,17 @@
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
-    <!-- Tests tagged "long" run only with -Dlong -->
-    <tests.excluded>long</tests.excluded>
-    <tests.processes>2</tests.processes>
+    <!-- Tests with these tags run only with -Dlong; see docs/testing.md -->
+    <tests.excluded>long,external,benchmark</tests.excluded>
+    <!-- One more than the cores that the time budget assumes, because many tests wait for a timeout or a disk -->
+    <tests.processes>3</tests.processes>
+    <!-- Tests provoke thousands of logged errors. These go to target/surefire-reports. -->
+    <tests.quiet>true</tests.quiet>
+    <!-- In test JVMs that live for a minute or two, the optimizing JIT compiler costs more CPU time than it saves -->
+    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</tests.jit>
+    <!-- Netty only logs leaks; tests assert on them with SimWorld.heldBytes. Tracking every buffer is left to -Dlong. -->
+    <tests.leakDetection>simple</tests.leakDetection>
+    <argLine /><!-- more options for test JVMs, such as a coverage agent -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
   </properties>
 
@@ -446,6 +456,11 @@
       <artifactId>jqwik</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -548,15 +563,29 @@
           <configuration>
             <forkCount>${tests.processes}</forkCount>
             <reuseForks>true</reuseForks>
+            <!-- The same order on every file system, with the slow packages (sim, process) first -->
+            <runOrder>reversealphabetical</runOrder>
             <excludedGroups>${tests.excluded}</excludedGroups>
+            <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>-Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
+            <argLine>@{argLine} ${tests.jit} -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
             <systemPropertyVariables>
-              <io.netty.leakDetection.level>paranoid</io.netty.leakDetection.level>
+              <io.netty.leakDetection.level>${tests.leakDetection}</io.netty.leakDetection.level>
+              <!-- Report where a leaked buffer was allocated, without recording a stack trace for each access -->
+              <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
               <io.netty.tryReflectionSetAccessible>true</io.netty.tryReflectionSetAccessible>
               <org.slf4j.simpleLogger.defaultLogLevel>error</org.slf4j.simpleLogger.defaultLogLevel>
               <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
             </systemPropertyVariables>
+            <properties>
+              <!-- A test method that JUnit cannot run, such as a private one, is an error.
+                   jqwik keeps no database of earlier failures, which would change the next run. -->
+              <configurationParameters>
+                junit.platform.discovery.issue.severity.critical = WARNING
+                jqwik.database =
+                jqwik.reporting.onlyfailures = true
+              </configurationParameters>
+            </properties>
           </configuration>
         </plugin>
       </plugins>
@@ -658,7 +687,7 @@
                   <compilerArgs>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.daybook -XepOpt:NullAway:UnannotatedSubPackages=io\.daybook\..*\.proto</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.warnings} -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.daybook -XepOpt:NullAway:UnannotatedSubPackages=io\.daybook\..*\.proto</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -669,7 +698,7 @@
                   <compilerArgs>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.*sources/.* -Xep:NullAway:OFF</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.warnings} -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.*sources/.* -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -691,7 +720,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dlong: the tests tagged "long" as well -->
+      <!-- -Dlong, which `./daybook test` sets for all tests: no tag is excluded -->
       <id>long</id>
       <activation>
         <property>
@@ -699,7 +728,13 @@
         </property>
       </activation>
       <properties>
+        <errorprone.warnings>-Xep:InvalidBlockTag:OFF</errorprone.warnings><!-- it does not know @hidden -->
         <tests.excluded />
+        <!-- The benchmarks need the optimizing compiler and the whole machine, and print their figures -->
+        <tests.jit />
+        <tests.processes>1</tests.processes>
+        <tests.quiet>false</tests.quiet>
+        <tests.leakDetection>paranoid</tests.leakDetection>
       </properties>
     </profile>
     <profile>

@@ -16,6 +16,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
+    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
   </properties>
 
   <dependencies>

@@ -12,6 +12,10 @@
   <name>Daybook for Micrometer</name>
   <description>Shows the meters of clients and servers to any Micrometer registry</description>
 
+  <properties>
+    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>

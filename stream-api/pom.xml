@@ -12,6 +12,10 @@
   <name>Daybook streams</name>
   <description>Streams of records over ledgers: writers and readers</description>
 
+  <properties>
+    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>
@@ -28,11 +32,6 @@
     <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-bookie</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>

@@ -12,6 +12,10 @@
   <name>Daybook test kit</name>
   <description>A cluster for JUnit tests of programs that use Daybook</description>
 
+  <properties>
+    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>

@@ -7,32 +7,34 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.domain.PackageMatcher;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
-import com.tngtech.archunit.lang.CompositeArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -252,22 +254,6 @@ final class ArchitectureTest {
             .except("io.daybook.benchmarks.child")
             .mayNotCall("Files.createDirectories", target -> on(target, "java.nio.file.Files", "createDirectories"));
 
-    /** Test classes of every module that is built, found as siblings of this module's own. JMH makes some of them, and we do not write what it makes. */
-    @ArchTest
-    static void noTestSleeps(JavaClasses ignored) throws IOException, URISyntaxException {
-        List<Path> testClasses = siblings(ownTestClasses());
-        JavaClasses tests = ArchConfiguration.withThreadLocalScope(configuration -> {
-            configuration.setResolveMissingDependenciesFromClassPath(false); // a name is enough to know a call by
-            return new ClassFileImporter().importPaths(testClasses);
-        });
-
-        in("io.daybook..")
-                .except("io.daybook.benchmarks.micro.jmh_generated..")
-                .mayNotCall("sleep", ArchitectureTest::isSleep)
-                .check(tests);
-        assertThat(tests.contain(ArchitectureTest.class)).isTrue();
-    }
-
     // ---- code that the simulator runs
 
     /** Except the package that makes the threads of production; the simulator has a twin for what it makes. */
@@ -406,21 +392,35 @@ final class ArchitectureTest {
 
     /** Each line holds packages below {@code io.daybook}, with a space between neighbours. */
     private static ArchRule inThisOrder(String... lines) {
-        List<ArchRule> rules = new ArrayList<>();
-        for (int i = 0; i < lines.length - 1; i++) {
-            List<String> fromHere = Stream.of(lines)
-                    .skip(i)
-                    .flatMap(line -> Stream.of(line.split(" ")))
-                    .toList();
-            for (String one : lines[i].split(" ")) {
-                String[] others = fromHere.stream()
-                        .filter(other -> !other.equals(one))
-                        .map(other -> "io.daybook." + other)
-                        .toArray(String[]::new);
-                rules.add(in("io.daybook." + one).mayNotImport(others));
+        Map<String, Integer> lineOf = new LinkedHashMap<>();
+        for (int i = 0; i < lines.length; i++) {
+            for (String pattern : lines[i].split(" ", -1)) {
+                lineOf.put("io.daybook." + pattern, i);
             }
         }
-        return CompositeArchRule.of(rules);
+        // Matching each dependency against each pattern would take most of a minute.
+        Map<String, Optional<String>> patternOf = new HashMap<>();
+        Function<JavaClass, Optional<String>> layer = type -> patternOf.computeIfAbsent(
+                type.getPackageName(),
+                name -> lineOf.keySet().stream()
+                        .filter(pattern -> PackageMatcher.of(pattern).matches(name))
+                        .findFirst());
+        return classes().that(in("io.daybook..").classes()).should(new ArchCondition<>("import only lower layers") {
+            @Override
+            public void check(JavaClass type, ConditionEvents events) {
+                Optional<String> own = layer.apply(type);
+                if (own.isEmpty()) {
+                    events.add(SimpleConditionEvent.violated(type, type.getPackageName() + " is in no layer"));
+                    return;
+                }
+                for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
+                    layer.apply(dependency.getTargetClass())
+                            .filter(other -> !other.equals(own.get()) && lineOf.get(other) >= lineOf.get(own.get()))
+                            .ifPresent(other ->
+                                    events.add(SimpleConditionEvent.violated(dependency, dependency.getDescription())));
+                }
+            }
+        });
     }
 
     private record Subject(DescribedPredicate<JavaClass> classes) {
@@ -490,16 +490,5 @@ final class ArchitectureTest {
             folder = folder.getParent();
         }
         return folder;
-    }
-
-    /** The same folder in every module that has it. */
-    private static List<Path> siblings(Path ours) throws IOException {
-        Path module = moduleOf(ours);
-        Path inModule = module.relativize(ours);
-        try (Stream<Path> modules = Files.list(module.getParent())) {
-            return modules.map(each -> each.resolve(inModule))
-                    .filter(Files::isDirectory)
-                    .toList();
-        }
     }
 }

@@ -11,11 +11,13 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A wrong secret is refused in the same time, whether its first or its last character is the wrong one: time must not help to guess it. */
+@Tag("benchmark")
 class SecretTimingTest {
     private static final int SAMPLES = 1_000_000;
     private static final double CERTAIN = 10; // standard errors apart; chance alone stays below 5

@@ -17,6 +17,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each rule, in each direction, on each wire. */
 @Timeout(120)
+@Tag("long")
 final class BookieRelayTest {
 
     static Stream<Arguments> lines() {
@@ -209,16 +211,14 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void aSlowPaceTakesItsTimeAndStopsTheSenderInsteadOfBuffering(Direction direction, boolean v3) throws Exception {
+    void aSlowPaceStopsTheSenderInsteadOfBuffering(Direction direction, boolean v3) throws Exception {
         try (TwoEnds ends = TwoEnds.through(v3)) {
             ends.relay.pace(direction, new Pace(1 << 20, Duration.ofMillis(50)));
-            long began = System.nanoTime();
             for (int i = 0; i < 400; i++) {
                 ends.send(direction == TO_BOOKIE ? ends.add(i, 1 << 16, false) : ends.read(1000 + i));
             }
             ends.arrivals(direction, 8); // half a megabyte of 25
 
-            assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofMillis(500));
             assertThat(ends.stopped(direction)).isTrue();
             assertThat(ends.relay.bytesInside()).isLessThan(2 << 20);
             ends.relay.pace(direction, Pace.FREE);

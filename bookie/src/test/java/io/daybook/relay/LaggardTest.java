@@ -57,7 +57,7 @@ final class LaggardTest {
     private Path folder;
 
     @Test
-    @Tag("long")
+    @Tag("benchmark")
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void aBookieSlowForTenMinutesIsReplacedOrItsMissingCopiesAreKnown() throws Exception {
         run(Duration.ofMinutes(10));

@@ -48,6 +48,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
+@Tag("long")
 final class LessonsTest {
     private static final int BOOKIES = 4;
     private static final int PAYLOAD = 256;

@@ -32,7 +32,7 @@ final class TakeoverTest {
     private Path folder;
 
     @Test
-    @Tag("long")
+    @Tag("benchmark")
     void aFullWindowOfUnconfirmedEntriesIsTakenOverWithinASecond() throws Exception {
         var detection = ResourceLeakDetector.getLevel();
         try (RelayedCluster cluster = RelayedCluster.start(folder, 3);

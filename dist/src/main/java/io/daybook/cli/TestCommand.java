@@ -11,7 +11,9 @@ import picocli.CommandLine.Option;
         footer = {"", "Example: ./daybook test"})
 final class TestCommand implements Callable<Integer> {
 
-    @Option(names = "--all", description = "run the long tests too")
+    @Option(
+            names = "--all",
+            description = "also run the long tests, those that need external tools, and the benchmarks with limits")
     private boolean all;
 
     @Override

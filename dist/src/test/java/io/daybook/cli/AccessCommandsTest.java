@@ -2,6 +2,7 @@ package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.access.AccessConfig;
@@ -69,11 +70,11 @@ class AccessCommandsTest {
                             .fine(0)
                             .text())
                     .contains("append,read,truncate,create,delete,own,describe,cursor");
-            Ran written = Ran.daybook(new byte[] {'x'}, append);
-            for (int i = 0; i < 100 && written.code() != ExitCode.OK; i++) { // until the proxy has heard of it
-                written = Ran.daybook(new byte[] {'x'}, append);
-            }
-            written.fine(1);
+            Awaiting.value(
+                            "the proxy applies the rule",
+                            () -> Ran.daybook(new byte[] {'x'}, append),
+                            ran -> ran.code() == ExitCode.OK)
+                    .fine(1);
 
             Ran.daybook("access", "deny", "alice", "--streams", "orders", "--to", "append", "--metadata", uri)
                     .fine(0);
@@ -88,10 +89,10 @@ class AccessCommandsTest {
                     .refused(ExitCode.USAGE, "--token is empty");
             Ran.daybook("access", "revoke", "--principal", "alice", "--metadata", uri)
                     .fine(0);
-            Ran refused = Ran.daybook(new byte[] {'x'}, append);
-            for (int i = 0; i < 100 && !refused.err().contains("revoked"); i++) {
-                refused = Ran.daybook(new byte[] {'x'}, append);
-            }
+            Ran refused = Awaiting.value(
+                    "the proxy applies the revocation",
+                    () -> Ran.daybook(new byte[] {'x'}, append),
+                    ran -> ran.err().contains("revoked"));
             denied(refused, "was revoked");
         }
     }

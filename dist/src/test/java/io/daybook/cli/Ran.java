@@ -18,20 +18,24 @@ import java.util.List;
  *
  * @param out standard output, bytes as they are
  */
-record Ran(int code, byte[] out, String err) {
+public record Ran(int code, byte[] out, String err) {
 
     /** Runs {@code daybook words…} with nothing on standard input. */
-    static Ran daybook(String... words) {
+    public static Ran daybook(String... words) {
         return daybook(new byte[0], words);
     }
 
-    static Ran daybook(byte[] input, String... words) {
+    public static Ran daybook(byte[] input, String... words) {
+        return daybook(new ByteArrayInputStream(input), words);
+    }
+
+    static Ran daybook(InputStream input, String... words) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         PrintStream oldOut = System.out;
         PrintStream oldErr = System.err;
         InputStream oldIn = System.in;
-        System.setIn(new ByteArrayInputStream(input));
+        System.setIn(input);
         System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
         System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
         try {
@@ -47,7 +51,7 @@ record Ran(int code, byte[] out, String err) {
         }
     }
 
-    String text() {
+    public String text() {
         return new String(out, StandardCharsets.UTF_8);
     }
 
@@ -56,7 +60,7 @@ record Ran(int code, byte[] out, String err) {
     }
 
     /** It went well and standard error has no more than {@code errLines}: nothing is logged in normal operation. */
-    Ran fine(int errLines) {
+    public Ran fine(int errLines) {
         assertThat(code).as(err).isZero();
         assertThat(err.lines().toList()).hasSizeLessThanOrEqualTo(errLines);
         return this;

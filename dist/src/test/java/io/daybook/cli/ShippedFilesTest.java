@@ -15,6 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +78,7 @@ class ShippedFilesTest {
     }
 
     @Test
+    @Tag("external")
     void theChartRendersToSettingsThatAreRight(@TempDir Path directory) throws Exception {
         int found = 0;
         int pods = 0;
@@ -110,6 +112,7 @@ class ShippedFilesTest {
     }
 
     @Test
+    @Tag("external")
     void theChartLetsOnlyItsOwnPodsInWhereNobodyElseIsNamed() throws Exception {
         List<Map<?, ?>> policies = chart("--set-json", "clients=[]", "--set-json", "operators=[]").stream()
                 .filter(resource -> resource.get("kind").equals("NetworkPolicy"))
@@ -148,6 +151,7 @@ class ShippedFilesTest {
     }
 
     @Test
+    @Tag("external")
     void composeStartsCommandsThatThereAre() throws Exception {
         Process compose = new ProcessBuilder(
                         Programs.fetched("docker-compose", "docker-compose"),

@@ -2,7 +2,14 @@ package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.namespace.Daybook;
+import io.daybook.namespace.LogWriter;
+import io.daybook.stream.WriterOptions;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -70,6 +77,37 @@ class StreamCommandsTest {
         feed("two\nlines", "append", "d", "--create", "--format", "raw").fine(1);
         assertThat(run("read", "d", "--format", "raw").fine(0).text()).isEqualTo("two\nlines");
         feed("{\"valu\":1}\n", "append", "a", "--format", "json").refused(ExitCode.REFUSED, "line 1");
+    }
+
+    @Test
+    void anAppenderWhoseStreamIsTakenOverExitsWithAConflict() {
+        try (Daybook daybook = Daybook.connect(uri)) {
+            daybook.createIfMissing("contested");
+            InputStream afterTheTakeover = new ByteArrayInputStream("too late\n".getBytes(StandardCharsets.UTF_8)) {
+                private boolean takenOver;
+
+                @Override
+                public synchronized int read(byte[] into, int offset, int length) {
+                    if (!takenOver) {
+                        takenOver = true;
+                        Awaiting.until(
+                                "the first line is stored",
+                                () -> daybook.describe("contested").tail() == 1);
+                        try (LogWriter successor = daybook.openWriter("contested", WriterOptions.takingOver())) {
+                            successor.append("second");
+                        }
+                    }
+                    return super.read(into, offset, length);
+                }
+            };
+            InputStream input = new SequenceInputStream(
+                    new ByteArrayInputStream("first\n".getBytes(StandardCharsets.UTF_8)), afterTheTakeover);
+
+            Ran fenced = Ran.daybook(input, "stream", "append", "contested", "--metadata", uri);
+
+            assertThat(fenced.code()).as(fenced.err()).isEqualTo(ExitCode.CONFLICT);
+        }
+        assertThat(run("read", "contested").fine(0).lines()).containsExactly("first", "second");
     }
 
     private static String withoutPlaces(String json) {

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
+@Tag("long")
 class BenchProcessTest {
     @TempDir
     private Path directory;
@@ -71,7 +72,6 @@ class BenchProcessTest {
     }
 
     @Test
-    @Tag("long")
     void tellsThatABookieDiedWhileItMeasured() throws Exception {
         try (DaybookProcess run = bench("write", "--duration", "4s", "--warmup", "0s")) {
             run.awaitError("writing: ");
@@ -94,7 +94,6 @@ class BenchProcessTest {
     }
 
     @Test
-    @Tag("long")
     void aComparisonLeavesNothingWhenItIsToldToEndWhileItsServersStart() throws Exception {
         Path release = Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar")); // its turn does not come
 

@@ -8,10 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lets the processes of tests take their classes from an archive, as the launcher does: reading them is most of what a start costs. */
+/**
+ * Starts the processes of tests from a class data sharing archive, as the launcher does. Creating the archive pays off
+ * only with the many processes of the long tests, so the default run does without it.
+ */
 final class ClassArchive {
     private static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+    private static final String CLASS_PATH =
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
 
     private static List<String> java = List.of(); // guarded by the class
 
@@ -20,15 +26,16 @@ final class ClassArchive {
     /** The start of a command: Java with the class path of the tests, and the archive, which the first call makes. */
     static synchronized List<String> java() throws IOException {
         if (java.isEmpty()) {
-            java = make(Files.createTempDirectory("classes"));
+            java = System.getProperty("long") == null
+                    ? List.of(JAVA, "-cp", CLASS_PATH)
+                    : make(Files.createTempDirectory("classes"));
         }
         return java;
     }
 
     /** Only classes of jars can be kept, and these jars must lead the class path. */
     private static List<String> make(Path folder) throws IOException {
-        String[] entries = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
-                .split(":");
+        String[] entries = CLASS_PATH.split(":");
         List<String> path = new ArrayList<>(
                 Stream.of(entries).filter(entry -> entry.endsWith(".jar")).toList());
         String jars = String.join(":", path);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Appends as fast as a bookie takes them, of which nine tenths are deleted again: while it frees their room, they take hardly longer. */
-@Tag("long")
+@Tag("benchmark")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class CollectionUnderLoadTest {
     private static final int PAIRS = 6; // of times without and with garbage collection

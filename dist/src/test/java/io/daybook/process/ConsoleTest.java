@@ -1,7 +1,6 @@
 package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.HttpData;
@@ -54,7 +53,7 @@ import org.openqa.selenium.support.ui.ExpectedConditions;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 /** The pages of the console in a browser, over a running cluster. */
-@Tag("long")
+@Tag("external")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class ConsoleTest {
     private static final String EVIL = "<img src=x onerror=document.title='owned'>";
@@ -73,7 +72,7 @@ class ConsoleTest {
     static void start() throws Exception {
         Path chromium = Programs.installed("chromium");
         Path driver = Programs.installed("chromedriver");
-        assumeTrue(
+        Programs.require(
                 chromium != null && driver != null,
                 "no browser: install Debian's chromium and chromium-driver, or others that put 'chromium' and 'chromedriver' on the PATH");
         dev = DaybookProcess.start(

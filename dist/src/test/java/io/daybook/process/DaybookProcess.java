@@ -155,7 +155,15 @@ final class DaybookProcess implements AutoCloseable {
 
     /** What Ctrl-C sends. */
     void interrupt() throws IOException, InterruptedException {
-        new ProcessBuilder("kill", "-INT", Long.toString(process.pid())).start().waitFor();
+        signal("INT");
+    }
+
+    /** Sends a signal such as {@code STOP}. Uses the shell's command, because not every system has a kill program. */
+    void signal(String name) throws IOException, InterruptedException {
+        Process kill = new ProcessBuilder("sh", "-c", "kill -%s %s".formatted(name, process.pid())).start();
+        if (kill.waitFor() != 0) {
+            throw new IOException("cannot send SIG%s to 'daybook %s'".formatted(name, words));
+        }
     }
 
     /** Everything it still prints, until it ends. */

@@ -18,19 +18,21 @@ import io.netty.buffer.Unpooled;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What docs/operations.md tells of a dead disk, with a bookie of two storage directories. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("long")
 class DeadDiskProcessTest {
     private static final LedgerOptions ONE_COPY = LedgerOptions.DEFAULT.withReplication(new Replication(1, 1, 1));
 
@@ -133,8 +135,8 @@ class DeadDiskProcessTest {
             List<String> start = List.of("bookie", "start", "--config", file);
             try (DaybookProcess bookie = DaybookProcess.start(directory.resolve("first"), start)) {
                 bookie.awaitReady();
-                bookie.interrupt();
-                assertThat(bookie.exitCode()).isEqualTo(130);
+                bookie.process().toHandle().destroy();
+                assertThat(bookie.exitCode()).isEqualTo(143);
             }
             Path broken = directory.resolve("disk2");
             Files.move(broken, directory.resolve("away"));
@@ -153,16 +155,10 @@ class DeadDiskProcessTest {
     }
 
     private static LedgerWriter createOnceThereIsABookie(LedgerClient client) {
-        while (true) {
-            try {
-                return client.create(ONE_COPY).join();
-            } catch (CompletionException notYet) {
-                assertThat(notYet).hasCauseInstanceOf(LedgerException.NotEnoughBookies.class);
-                new CompletableFuture<@Nullable Void>()
-                        .completeOnTimeout(null, 20, TimeUnit.MILLISECONDS)
-                        .join();
-            }
-        }
+        return Awaitility.await("a writable bookie")
+                .atMost(Duration.ofMinutes(1))
+                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof LedgerException.NotEnoughBookies)
+                .until(() -> client.create(ONE_COPY).join(), Objects::nonNull);
     }
 
     private static List<String> documented(Path config) throws Exception {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * How many bytes a bookie writes to its disk for each one that is appended, while ledgers come and go. Takes {@code -Ddaybook.minutes} for each test, three unless told; the bookie then looks
  * for garbage six times.
  */
-@Tag("long")
+@Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class DiskTrafficTest {
     private static final Duration RUN = Duration.ofMinutes(Long.getLong("daybook.minutes", 3));

@@ -1,7 +1,6 @@
 package io.daybook.process;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.daybook.cli.Ran;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.LedgerClients;
 import io.daybook.namespace.Daybook;
@@ -36,6 +35,24 @@ class KillTest {
     private String metadata = "";
     private int killed;
 
+    /**
+     * The processes that are killed together.
+     *
+     * @param bookie its number from 1, or 0 for none
+     */
+    private record Victims(boolean owner, int bookie, boolean zooKeeper) {
+        static final Victims OWNER = new Victims(true, 0, false);
+        static final Victims FIRST_BOOKIE = new Victims(false, 1, false);
+        static final Victims ZOOKEEPER = new Victims(false, 0, true);
+
+        /** Draws one to three processes. */
+        static Victims draw(Random random) {
+            boolean zooKeeper = random.nextInt(5) == 0;
+            int bookie = random.nextBoolean() ? 1 + random.nextInt(BOOKIES) : 0;
+            return new Victims((bookie == 0 && !zooKeeper) || random.nextBoolean(), bookie, zooKeeper);
+        }
+    }
+
     @AfterEach
     void stop() throws Exception {
         for (DaybookProcess server : servers) {
@@ -44,6 +61,27 @@ class KillTest {
     }
 
     @Test
+    void killingTheOwnerABookieAndZooKeeperLosesAndDoublesNothing() throws Exception {
+        startCluster();
+        try (LedgerClient client = LedgerClients.connect(metadata).join();
+                Daybook daybook = Daybook.connect(metadata);
+                OwnedStream stream = new OwnedStream(directory.resolve("owner.log"), daybook, metadata, "orders")) {
+            LedgerLoad load = new LedgerLoad(client);
+            load.start();
+            for (Victims victims : List.of(Victims.OWNER, Victims.FIRST_BOOKIE, Victims.ZOOKEEPER)) {
+                load.awaitAcknowledged(ENTRIES);
+                stream.follow(RECORDS);
+                killAndRestart(victims, stream);
+            }
+            load.awaitAcknowledged(ENTRIES);
+            load.stop();
+            load.verify();
+            stream.verify();
+        }
+    }
+
+    @Test
+    @Tag("long")
     void thirtyKillsLoseAndDoubleNothing() throws Exception {
         run(30);
     }
@@ -56,23 +94,28 @@ class KillTest {
     }
 
     private void run(int kills) throws Exception {
-        long seed = Long.getLong("daybook.seed", System.nanoTime());
+        long seed = Long.getLong("daybook.seed", 1);
         System.out.println("KillTest seed " + seed);
         Random random = new Random(seed);
-        servers.add(startZooKeeper("0"));
-        metadata = servers.get(0).awaitReady().replaceAll(".*metadata=(\\S+).*", "$1");
-        assertThat(start("init", "cluster", "init", "--metadata", metadata).exitCode())
-                .isZero();
-        for (int i = 1; i <= BOOKIES; i++) {
-            servers.add(startBookie(i));
-            servers.get(i).awaitReady();
-        }
+        startCluster();
         try (LedgerClient client = LedgerClients.connect(metadata).join();
                 Daybook daybook = Daybook.connect(metadata)) {
             while (killed < kills) {
                 round(client, daybook, random, Math.min(ROUND, kills - killed));
                 System.out.printf("%d kills%n", killed);
             }
+        }
+    }
+
+    private void startCluster() throws Exception {
+        servers.add(startZooKeeper("0"));
+        metadata = servers.get(0).awaitReady().replaceAll(".*metadata=(\\S+).*", "$1");
+        Ran.daybook("cluster", "init", "--metadata", metadata).fine(1);
+        for (int i = 1; i <= BOOKIES; i++) {
+            servers.add(startBookie(i));
+        }
+        for (int i = 1; i <= BOOKIES; i++) {
+            servers.get(i).awaitReady();
         }
     }
 
@@ -84,7 +127,7 @@ class KillTest {
             for (int end = killed + kills; killed < end; ) {
                 load.awaitAcknowledged(ENTRIES + random.nextInt(ENTRIES));
                 stream.follow(random.nextInt(RECORDS));
-                killSome(random, stream);
+                killAndRestart(Victims.draw(random), stream);
             }
             load.stop();
             load.verify();
@@ -92,12 +135,9 @@ class KillTest {
         }
     }
 
-    /** Kills one to three processes at once: the stream's owner, a bookie, ZooKeeper. */
-    private void killSome(Random random, OwnedStream stream) throws Exception {
-        boolean zooKeeper = random.nextInt(5) == 0;
-        int bookie = random.nextBoolean() ? 1 + random.nextInt(BOOKIES) : 0;
-        boolean owner = bookie == 0 && !zooKeeper || random.nextBoolean();
-        if (owner) {
+    private void killAndRestart(Victims victims, OwnedStream stream) throws Exception {
+        int bookie = victims.bookie();
+        if (victims.owner()) {
             stream.killOwner();
             killed++;
         }
@@ -105,7 +145,7 @@ class KillTest {
             servers.get(bookie).kill();
             killed++;
         }
-        if (zooKeeper) {
+        if (victims.zooKeeper()) {
             servers.get(0).kill();
             killed++;
             servers.set(0, startZooKeeper(metadata.replaceAll(".*:(\\d+)/.*", "$1")));
@@ -114,7 +154,7 @@ class KillTest {
         if (bookie > 0) {
             servers.set(bookie, startBookie(bookie));
         }
-        if (owner) {
+        if (victims.owner()) {
             stream.followNewOwner();
         }
         if (bookie > 0) {

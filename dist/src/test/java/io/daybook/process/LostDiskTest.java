@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One of four bookies loses its disks under load: the others make its copies anew, not many more than that, and hardly disturb who writes. */
-@Tag("long")
+@Tag("benchmark")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class LostDiskTest {
     private static final int BOOKIES = 4;

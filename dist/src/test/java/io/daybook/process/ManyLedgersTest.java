@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A bookie with {@code -Ddaybook.ledgers} ledgers, 100,000 unless told: it starts soon, and asks ZooKeeper as little as with a tenth of them. */
-@Tag("long")
+@Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class ManyLedgersTest {
     private static final int MANY = Integer.getInteger("daybook.ledgers", 100_000);

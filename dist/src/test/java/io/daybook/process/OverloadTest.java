@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A bookie that is asked for twice what it can do, for {@code -Ddaybook.minutes}, one unless told, stays within its memory and fails nobody in a way that has no
  * name. Beside the appends, ledgers are taken over and read from the disk, so that all its caches are full.
  */
-@Tag("long")
+@Tag("benchmark")
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class OverloadTest {
     private static final Duration RUN = Duration.ofMinutes(Long.getLong("daybook.minutes", 1));

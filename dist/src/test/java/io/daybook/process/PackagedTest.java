@@ -46,7 +46,7 @@ class PackagedTest {
 
     /** Each server's line is followed by a wait for its word that it is ready, and other ports are taken. */
     @Test
-    @Tag("long")
+    @Tag("external")
     void theManualLeadsFromTheArchiveToAClusterThatKeepsRecords() throws Exception {
         // built from a copy: other tests run the classes of this tree
         Ran built = LauncherTest.run(

@@ -1,5 +1,6 @@
 package io.daybook.process;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
@@ -42,7 +43,13 @@ public final class Programs {
                     .start()
                     .waitFor();
         }
-        assumeTrue(Files.isExecutable(program), name + " is not installed, and there is no micromamba that fetches it");
+        require(Files.isExecutable(program), name + " is not installed, and micromamba could not fetch it");
         return program.toString();
+    }
+
+    /** Skips the test unless its tool was {@code found}. In CI it fails instead, so that a run cannot silently test less. */
+    static void require(boolean found, String problem) {
+        assertFalse(!found && System.getenv("CI") != null, problem);
+        assumeTrue(found, problem);
     }
 }

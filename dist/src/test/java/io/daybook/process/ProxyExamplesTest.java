@@ -1,7 +1,6 @@
 package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The examples of docs/proxy.md in other languages, run by their interpreters where there are any. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("external")
 class ProxyExamplesTest {
     @TempDir
     static Path directory;
@@ -47,7 +48,7 @@ class ProxyExamplesTest {
     @ParameterizedTest
     @CsvSource({"python, python3", "js, node"})
     void runs(String language, String interpreter) throws Exception {
-        assumeTrue(Programs.installed(interpreter) != null, interpreter + " is not installed");
+        Programs.require(Programs.installed(interpreter) != null, interpreter + " is not installed");
         Path page = Path.of("docs/proxy.md");
         String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
         Matcher example = Pattern.compile("```" + language + "\\n(.*?)```", Pattern.DOTALL)

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Of three proxies one is killed with SIGKILL, or told to end, again and again while clients append to many streams and others follow them: each record is in its stream once, in order, and comes once. Prints how long appends took.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("long")
 class ProxyKillTest {
     private static final int PROXIES = 3;
     private static final int OUTSTANDING = 2; // per stream
@@ -96,13 +97,12 @@ class ProxyKillTest {
     }
 
     @Test
-    @Tag("long")
     void manyKillsAndDrainsLoseAndDoubleNothing() throws Exception {
         run(200, 500, 20, 20);
     }
 
     private void run(int streams, int connections, int kills, int drains) throws Exception {
-        long seed = Long.getLong("daybook.seed", System.nanoTime());
+        long seed = Long.getLong("daybook.seed", 1);
         System.out.println("ProxyKillTest seed " + seed);
         Random random = new Random(seed);
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement

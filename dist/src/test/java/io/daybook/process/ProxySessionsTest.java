@@ -41,7 +41,7 @@ class ProxySessionsTest {
     private Path directory;
 
     @Test
-    @Tag("long")
+    @Tag("benchmark")
     void idleSessionsAndReadersWhoNeverReadCostOthersNothing() throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(3);
                 DaybookProcess proxy = DaybookProcess.start(

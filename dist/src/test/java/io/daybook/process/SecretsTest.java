@@ -2,9 +2,12 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsCredentials;
 import io.daybook.bookie.embedded.EmbeddedZooKeeper;
+import io.daybook.cli.Ran;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -30,9 +33,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Secrets and records are planted in every input of a bookie, a proxy and the commands, good and bad ones; each process logs all it can. They come out nowhere: not in logs, messages,
@@ -59,10 +64,31 @@ class SecretsTest {
     private HttpClient http = HttpClient.newHttpClient();
     private final Map<String, String> seen = new LinkedHashMap<>(); // what anybody gets to see, by where
     private Path settings = Path.of("");
+    private boolean commandsAreProcesses;
     private int commands;
 
+    /** The servers are processes, and the commands run in this JVM. */
     @Test
-    void nobodyIsToldASecretOrARecord() throws Exception {
+    void noSecretOrRecordIsDisclosed() throws Exception {
+        Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        Level level = root.getLevel();
+        root.setLevel(Level.TRACE);
+        try {
+            plantAndSearch();
+        } finally {
+            root.setLevel(level);
+        }
+    }
+
+    /** Also covers what a command logs while its JVM starts and stops. */
+    @Test
+    @Tag("long")
+    void noSecretOrRecordIsDisclosedByCommandProcesses() throws Exception {
+        commandsAreProcesses = true;
+        plantAndSearch();
+    }
+
+    private void plantAndSearch() throws Exception {
         List<String> secrets = new ArrayList<>();
         try (EmbeddedZooKeeper zooKeeper = EmbeddedZooKeeper.start(directory.resolve("zk"), 0)) {
             certificates();
@@ -111,12 +137,7 @@ class SecretsTest {
                     look("http://" + admin, secrets);
                 }
                 for (DaybookProcess server : List.of(bookie, proxy)) {
-                    new ProcessBuilder(
-                                    "kill",
-                                    "-QUIT",
-                                    Long.toString(server.process().pid()))
-                            .start()
-                            .waitFor(); // has Java print all its threads
+                    server.signal("QUIT"); // makes the JVM print all its threads
                 }
                 bookie.process().toHandle().destroy(); // which leaves its output to be read
                 proxy.process().toHandle().destroy();
@@ -131,6 +152,10 @@ class SecretsTest {
             }
         }
         assertThat(seen.get("bookie")).contains("DEBUG");
+        assertThat(seen)
+                .as("the commands log at all levels, too")
+                .anySatisfy((where, text) ->
+                        assertThat(where + text).startsWith("command-").contains("DEBUG"));
         for (String key : List.of("tokens.key", "c/client-admin.pem", "c/proxy-p1.pem", "c/authority-key.pem")) {
             secrets.add(
                     Files.readString(directory.resolve(key)).lines().toList().get(1));
@@ -303,6 +328,11 @@ class SecretsTest {
     }
 
     private Ended run(String input, String... words) throws Exception {
+        if (!commandsAreProcesses) {
+            Ran ran = Ran.daybook(input.getBytes(StandardCharsets.US_ASCII), words);
+            seen.put("command-" + commands++, ran.err());
+            return new Ended(String.join(" ", words), ran.text(), ran.code());
+        }
         try (DaybookProcess process = start("command-" + commands++, input, List.of(words))) {
             return new Ended(String.join(" ", words), process.output(), process.exitCode());
         }

@@ -13,12 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code daybook bookie start} with a configuration file of BookKeeper. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("long")
 class StockConfigProcessTest {
 
     @Test

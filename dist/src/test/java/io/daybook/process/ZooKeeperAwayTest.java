@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** ZooKeeper falls silent while a stream is written and read: both go on, also into the segment that was listed as the next. Prints the slowest append. */
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
+@Tag("benchmark")
 class ZooKeeperAwayTest {
     private static final int BOOKIES = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -51,7 +52,6 @@ class ZooKeeperAwayTest {
     }
 
     @Test
-    @Tag("long")
     void forFiveMinutes() throws Exception {
         silence(Duration.ofMinutes(5));
     }
@@ -81,7 +81,7 @@ class ZooKeeperAwayTest {
                 for (int i = 0; i < 50; i++) { // while the next segment's bookies look it up
                     append(writer, reader, TEXT);
                 }
-                signal("-STOP", zooKeeper);
+                zooKeeper.signal("STOP");
                 long slowest = 0;
                 long began = System.nanoTime();
                 for (long now = began; now - began < time.toNanos(); ) {
@@ -90,7 +90,7 @@ class ZooKeeperAwayTest {
                     slowest = Math.max(slowest, done - now);
                     now = done;
                 }
-                signal("-CONT", zooKeeper);
+                zooKeeper.signal("CONT");
                 System.out.printf(
                         "%,d records were appended and read without ZooKeeper; the slowest took %d ms%n",
                         next, slowest / 1_000_000);
@@ -118,11 +118,5 @@ class ZooKeeperAwayTest {
         DaybookProcess server = DaybookProcess.start(directory.resolve("errors"), List.of(words));
         servers.add(server);
         return server;
-    }
-
-    private static void signal(String signal, DaybookProcess to) throws Exception {
-        Process kill =
-                new ProcessBuilder("kill", signal, Long.toString(to.process().pid())).start();
-        assertThat(kill.waitFor()).isZero();
     }
 }

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.FileObject;
@@ -39,6 +40,9 @@ public final class PlantedProgram extends ClassLoader {
     private static final Pattern SHARED =
             Pattern.compile("io\\.daybook\\.(base\\..*|sim\\.[^.]+|ledger\\.transport\\.Buffers)");
 
+    /** The changed classes of each bug, because several tests of a JVM plant the same one. */
+    private static final Map<PlantedBug, Map<String, byte[]>> COMPILED = new ConcurrentHashMap<>();
+
     private final Map<String, byte[]> changed;
 
     private PlantedProgram(Map<String, byte[]> changed) {
@@ -48,6 +52,10 @@ public final class PlantedProgram extends ClassLoader {
 
     /** The program with {@code bug}. Fails if the source no longer has the lines that the bug changes. */
     public static PlantedProgram with(PlantedBug bug) {
+        return new PlantedProgram(COMPILED.computeIfAbsent(bug, PlantedProgram::plant));
+    }
+
+    private static Map<String, byte[]> plant(PlantedBug bug) {
         Path tree = sourceTree();
         if (tree == null) {
             throw new IllegalStateException("bugs are planted in Daybook's source, but there is no source tree here");
@@ -57,7 +65,7 @@ public final class PlantedProgram extends ClassLoader {
             Path file = find(tree, change.type());
             sources.put(file, changed(bug, change, sources.containsKey(file) ? sources.get(file) : read(file)));
         }
-        return new PlantedProgram(compile(bug, sources));
+        return compile(bug, sources);
     }
 
     /** Runs {@code story}, which must have a constructor without arguments, in the program with the bug {@code name}; in the product if that is empty. */

@@ -3,7 +3,7 @@ package io.daybook.namespace;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.namespace.client.Namespaces;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
@@ -31,19 +31,17 @@ import org.testng.SkipException;
 class PublisherRulesTest {
     private static final int ENDLESS = 1_000; // records that nobody reads to their end
 
-    private static EmbeddedBookies cluster;
     private static Daybook daybook;
 
     @BeforeAll
     static void start() {
-        cluster = EmbeddedBookies.start(3);
-        daybook = Daybook.connect(cluster.uri().toString());
+        daybook = Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), SharedCluster.newNamespace())
+                .join());
     }
 
     @AfterAll
     static void stop() {
         daybook.close();
-        cluster.close();
     }
 
     @TestFactory

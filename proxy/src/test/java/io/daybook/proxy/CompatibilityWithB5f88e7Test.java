@@ -14,9 +14,11 @@ import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.access.Permission;
 import io.daybook.namespace.access.StreamRules;
+import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.proxy.server.ProxyConfig;
@@ -69,14 +71,15 @@ final class CompatibilityWithB5f88e7Test {
     void theCompiledProgramRuns() throws Exception {
         URL jar = getClass().getResource("b5f88e7/program.jar");
 
-        try (RunningProxies cluster = new RunningProxies();
+        // The program uses the default namespace, as no other test of this module does.
+        try (RunningProxies proxies = new RunningProxies(NamespaceConfig.DEFAULT);
                 URLClassLoader loader =
                         new URLClassLoader(new URL[] {jar}, getClass().getClassLoader())) {
-            String proxy = cluster.start(ProxyConfig.DEFAULT).replace("http://", "daybook://");
+            String proxy = proxies.start(ProxyConfig.DEFAULT).replace("http://", "daybook://");
 
             // The program checks its own results.
             loader.loadClass("OldProgram").getMethod("main", String[].class).invoke(null, (Object)
-                    new String[] {cluster.metadataUri(), proxy});
+                    new String[] {SharedCluster.uri().toString(), proxy});
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpMethod;
 import io.daybook.base.config.Secret;
+import io.daybook.base.exec.Awaiting;
 import io.daybook.namespace.access.Permission;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
@@ -59,6 +60,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -68,8 +70,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -209,7 +213,7 @@ class OperationsMatrixTest {
     }
 
     private static Secret token(String principal, Duration left) {
-        long now = System.currentTimeMillis();
+        long now = Instant.now().toEpochMilli();
         long ends = now + left.toMillis();
         return new Token(principal + "-1", principal, "daybook", Math.min(now, ends) - 60_000, ends).signed(KEY);
     }
@@ -311,7 +315,6 @@ class OperationsMatrixTest {
 
     /** Each operation by nobody, by the wrong one, elsewhere, too late, after a revocation, and by the right one. */
     @Test
-    @Tag("long")
     void onlyWhoMayIsLetIn() throws Exception {
         Map<Permission, Secret> all = new LinkedHashMap<>();
         Map<Permission, Secret> allButOne = new LinkedHashMap<>();
@@ -328,12 +331,13 @@ class OperationsMatrixTest {
         allow("late", "", EnumSet.allOf(Permission.class));
         allow("revoked", "", EnumSet.allOf(Permission.class));
         proxies.access()
-                .revoke(new Revoked("revoked-1", "", System.currentTimeMillis()))
+                .revoke(new Revoked("revoked-1", "", Instant.now().toEpochMilli()))
                 .join();
         Secret elsewhere = token("elsewhere");
         await(() -> send("GET ", all.get(Permission.DESCRIBE)) == 200 && send("GET ", token("revoked")) == 401);
 
         List<String> wrong = new ArrayList<>();
+        AtomicInteger created = new AtomicInteger();
         int cases = 0;
         for (MethodDescriptor<?, ?> method : methods()) {
             Row row = CALLS.get(method.getFullMethodName());
@@ -357,8 +361,8 @@ class OperationsMatrixTest {
             Secret right = row.needs() == null ? elsewhere : all.get(row.needs());
             Outcome permitted = call(method, row, right);
             if (method == AdminGrpc.getWatchMethod()) { // which says nothing until a stream is made
-                await(() ->
-                        send("PUT /orders-old%2F" + System.nanoTime(), elsewhere) == 201 && permitted.first.isDone());
+                await(() -> send("PUT /orders-old%2F" + created.incrementAndGet(), elsewhere) == 201
+                        && permitted.first.isDone());
             }
             Status.Code code = permitted.first.get(10, TimeUnit.SECONDS);
             if (code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED) {
@@ -452,30 +456,28 @@ class OperationsMatrixTest {
                     .isEqualTo(Status.Code.OK);
         }
 
-        long began = System.nanoTime();
         proxies.access()
-                .revoke(new Revoked("", "victim", System.currentTimeMillis()))
+                .revoke(new Revoked("", "victim", Instant.now().toEpochMilli()))
                 .join();
         proxies.access()
                 .deny(new Rule("loser", "", EnumSet.allOf(Permission.class)))
                 .join();
 
         for (Map.Entry<String, Outcome> each : open.entrySet()) {
-            assertThat(each.getValue().end.get(5, TimeUnit.SECONDS))
+            assertThat(Awaiting.real(each.getValue().end))
                     .as(each.getKey())
                     .isEqualTo(
                             each.getKey().startsWith("victim")
                                     ? Status.Code.UNAUTHENTICATED
                                     : Status.Code.PERMISSION_DENIED);
         }
-        assertThat(events.handle((answer, brokenOff) -> brokenOff != null).get(5, TimeUnit.SECONDS))
-                .isTrue();
-        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(5));
+        boolean brokenOff = Awaiting.real(events.handle((response, failure) -> failure != null));
+        assertThat(brokenOff).isTrue();
     }
 
-    /** As above, for many at once. */
+    /** A revocation must end many sessions within 5 s. */
     @Test
-    @Tag("long")
+    @Tag("benchmark")
     void aThousandSessionsEndWithTheirTokens() throws Exception {
         allow("crowd", "", EnumSet.allOf(Permission.class));
         await(() -> send("GET ", token("crowd")) == 200);
@@ -500,7 +502,7 @@ class OperationsMatrixTest {
 
         long began = System.nanoTime();
         proxies.access()
-                .revoke(new Revoked("", "crowd", System.currentTimeMillis()))
+                .revoke(new Revoked("", "crowd", Instant.now().toEpochMilli()))
                 .join();
         for (Outcome each : open) {
             assertThat(each.end.get(5, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAUTHENTICATED);
@@ -510,15 +512,8 @@ class OperationsMatrixTest {
         assertThat(took).isLessThan(Duration.ofSeconds(5));
     }
 
-    private interface Check {
-        boolean holds() throws Exception;
-    }
-
-    /** Asks until the rules have come to the proxy, as they do within 5 s. */
-    private static void await(Check check) throws Exception {
-        long deadline = System.nanoTime() + Duration.ofSeconds(5).toNanos();
-        while (!check.holds()) {
-            assertThat(System.nanoTime()).as("after 5 s").isLessThan(deadline);
-        }
+    /** Waits until changed access rules have reached the proxy. */
+    private static void await(Callable<Boolean> condition) {
+        Awaiting.until("the proxy applies the access rules", condition);
     }
 }

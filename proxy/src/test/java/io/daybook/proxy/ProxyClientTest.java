@@ -3,6 +3,7 @@ package io.daybook.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
@@ -304,10 +305,10 @@ class ProxyClientTest {
         }
 
         // the last one may still be on somebody's stack
-        for (int i = 0; i < 10 && delivered.get(0).get() != null; i++) {
+        Awaiting.until("the delivered records are garbage", () -> {
             System.gc();
-        }
-        assertThat(delivered.subList(0, 9)).allMatch(records -> records.refersTo(null));
+            return delivered.subList(0, 9).stream().allMatch(records -> records.refersTo(null));
+        });
     }
 
     private static Records waitedFor(StreamReader reader, StreamWriter writer) {

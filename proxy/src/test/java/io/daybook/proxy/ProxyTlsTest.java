@@ -3,6 +3,7 @@ package io.daybook.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.tls.TestAuthority;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsCredentials;
@@ -280,10 +281,9 @@ class ProxyTlsTest {
                     .isEqualTo(503);
 
             authority.issue("proxy/renewed", b -> b.notAfter(Instant.now().plus(Duration.ofDays(700))));
-            long deadline = System.nanoTime() + Duration.ofSeconds(5).toNanos();
-            while (!served(proxy).isAfter(Instant.now().plus(Duration.ofDays(600)))) {
-                assertThat(System.nanoTime()).as("after 5 s").isLessThan(deadline);
-            }
+            Instant renewed = Instant.now().plus(Duration.ofDays(600));
+            Awaiting.until(
+                    "the proxy serves the new certificate", () -> served(proxy).isAfter(renewed));
 
             assertThat(before.web(proxy.url())
                             .get("/v1/streams")

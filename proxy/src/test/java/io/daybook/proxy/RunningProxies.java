@@ -1,9 +1,9 @@
 package io.daybook.proxy;
 
-import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
+import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
@@ -18,16 +18,26 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Proxies in front of a cluster of three bookies, all in this process. */
+/** Proxies in this process that serve one namespace of the {@link SharedCluster}. */
 public final class RunningProxies implements AutoCloseable {
-    private final EmbeddedBookies bookies = EmbeddedBookies.start(3);
+    private final NamespaceConfig namespace;
     private final Map<String, ProxyServer> proxies = new LinkedHashMap<>();
     private final List<AutoCloseable> parts = new ArrayList<>();
     private @Nullable AccessStore access;
 
+    /** Serves a namespace that no other test uses. */
+    public RunningProxies() {
+        this(SharedCluster.newNamespace());
+    }
+
+    RunningProxies(NamespaceConfig namespace) {
+        this.namespace = namespace;
+    }
+
     /** Starts one more; returns its URL. */
     public String start(ProxyConfig config) {
-        Cluster cluster = Cluster.open(bookies.uri(), ClientConfig.DEFAULT).join();
+        Cluster cluster =
+                Cluster.open(SharedCluster.uri(), ClientConfig.DEFAULT).join();
         LedgerClient ledgers = cluster.openLedgers().join();
         ProxyServer proxy = ProxyServer.listen(config);
         String url = proxy.url();
@@ -36,10 +46,10 @@ public final class RunningProxies implements AutoCloseable {
         }
         access = new AccessStore(
                 cluster.store(),
-                NamespaceLayout.of("/daybook", "default"),
+                NamespaceLayout.of(namespace.streamRoot(), namespace.namespace()),
                 cluster.loops().of(0));
         proxy.serve(
-                        Namespaces.open(NamespaceConfig.DEFAULT.withAddress(url), cluster, ledgers)
+                        Namespaces.open(namespace.withAddress(url), cluster, ledgers)
                                 .join(),
                         cluster.loops().of(0),
                         access)
@@ -47,11 +57,6 @@ public final class RunningProxies implements AutoCloseable {
         proxies.put(url, proxy);
         parts.addAll(List.of(ledgers, cluster));
         return url;
-    }
-
-    /** Returns the URI with which clients connect to the cluster directly. */
-    public String metadataUri() {
-        return bookies.uri().toString();
     }
 
     /** The rules of the proxies, of which one must have been started. */
@@ -82,6 +87,5 @@ public final class RunningProxies implements AutoCloseable {
         for (AutoCloseable part : parts) {
             part.close();
         }
-        bookies.close();
     }
 }

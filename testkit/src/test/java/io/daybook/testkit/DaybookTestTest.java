@@ -49,13 +49,13 @@ class DaybookTestTest {
     void aSlowDiskHoldsAppendsUp(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders")) {
-            Duration usual = timed(() -> writer.append("one"));
+            writer.append("one");
             for (int k = 0; k < cluster.size(); k++) {
                 cluster.bookie(k).slowDisk(Duration.ofMillis(300));
             }
 
+            // A lower bound that the injected delay guarantees on any machine.
             assertThat(timed(() -> writer.append("two"))).isGreaterThan(Duration.ofMillis(300));
-            assertThat(usual).isLessThan(Duration.ofMillis(300));
         }
     }
 

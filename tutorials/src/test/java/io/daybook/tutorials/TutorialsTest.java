@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each lesson runs, and shows what its page says. */
@@ -57,6 +58,7 @@ class TutorialsTest {
     }
 
     @Test
+    @Tag("long")
     void tailFromAnotherProcess() throws Exception {
         assertThat(run(TailFromElsewhere::main))
                 .endsWith(IntStream.rangeClosed(1, 5)
@@ -65,6 +67,7 @@ class TutorialsTest {
     }
 
     @Test
+    @Tag("long")
     void aStoreSurvivesKill() throws Exception {
         assertThat(run(SurviveKill::main))
                 .singleElement()
@@ -98,6 +101,7 @@ class TutorialsTest {
     }
 
     @Test
+    @Tag("long")
     void aMachineStartsFromItsSnapshot() throws Exception {
         assertThat(run(Snapshots::main))
                 .containsExactly(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.daybook.base.config.ConfigTree;
+import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.disk.Layout;
 import io.daybook.bookie.embedded.EmbeddedBookies;
@@ -269,14 +270,9 @@ final class BookieAdminTest {
         assertThat(put("/api/v1/bookie/gc", "").body()).contains("Triggered GC on BookieServer: " + cluster.id(0));
     }
 
-    /** Asks until the bookie has heard of an order; each answer takes its time. */
+    /** Waits until the bookie's description contains {@code state}, and returns the description. */
     private static String until(String state) throws Exception {
-        String body = get("/api/v2/bookie").body();
-        for (int i = 0; i < 10_000 && !body.contains(state); i++) {
-            body = get("/api/v2/bookie").body();
-        }
-        assertThat(body).contains(state);
-        return body;
+        return Awaiting.value(state, () -> get("/api/v2/bookie").body(), body -> body.contains(state));
     }
 
     /** S-11: whoever starts a bookie as it comes opens nothing to other machines, and nobody else reads the token. */

@@ -77,9 +77,7 @@ final class ChildrenTest {
             Child child = children.start("it", command(Endless.class), folder.resolve("log"));
             assertThat(child.output().readLine()).isEqualTo("ready ");
 
-            new ProcessBuilder("kill", "-INT", Long.toString(child.pid()))
-                    .start()
-                    .waitFor();
+            new ProcessBuilder("sh", "-c", "kill -INT " + child.pid()).start().waitFor();
 
             assertThat(child.ended(200)).isFalse();
             assertThat(Files.readString(Path.of("/proc", Long.toString(child.pid()), "status")))

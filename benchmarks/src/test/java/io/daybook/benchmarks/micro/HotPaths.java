@@ -2,19 +2,23 @@ package io.daybook.benchmarks.micro;
 
 import io.daybook.base.time.SystemClock;
 import io.netty.buffer.ByteBuf;
+import java.io.BufferedReader;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Measures the hot paths shortly, all in turns: of many short rounds the best counts, so that a busy machine costs time and no truth. Prints a line for
- * each: name, ns and bytes allocated per operation. Runs in a JVM of its own, for {@link HotPathTest}.
+ * Runs the hot paths in turns for a fixed number of short rounds, and reports the lowest time and allocation per
+ * operation of each, so that other load on the machine does not change the result.
  */
 final class HotPaths {
     private static final int ROUND = 256; // operations
-    private static final int ROUNDS_MIN = 2_000;
-    private static final long SPEND = 3_000_000_000L; // ns, at least
 
     private static final com.sun.management.ThreadMXBean THREADS =
             (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -24,13 +28,50 @@ final class HotPaths {
 
     private HotPaths() {}
 
+    /** The cost of one operation. */
+    record Cost(double nanos, double bytes) {}
+
+    /** Measures in a new JVM, because earlier tests would change what the JIT compiler does. */
+    static Map<String, Cost> measureInAnotherJvm(int rounds) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(List.of(
+                        System.getProperty("java.home") + "/bin/java",
+                        "-Xmx256m",
+                        "-XX:MaxDirectMemorySize=512m",
+                        "-XX:+UseSerialGC",
+                        // Wait for the compiler, so that a round runs the same code on a busy machine.
+                        "-Xbatch",
+                        LoopThreads.OPEN,
+                        LoopThreads.REFLECTION,
+                        // Leak detection allocates.
+                        "-Dio.netty.leakDetection.level=disabled",
+                        "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        HotPaths.class.getName(),
+                        Integer.toString(rounds)))
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        Map<String, Cost> costs = new HashMap<>();
+        try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
+            output.lines()
+                    .map(line -> line.split(" ", -1))
+                    .forEach(fields -> costs.put(
+                            fields[0], new Cost(Double.parseDouble(fields[1]), Double.parseDouble(fields[2]))));
+        }
+        if (process.waitFor() != 0) {
+            throw new IOException("the measuring JVM ended with status " + process.exitValue());
+        }
+        return costs;
+    }
+
     public static void main(String[] arguments) throws Exception {
+        int rounds = Integer.parseInt(arguments[0]);
         LoopThreads threads = new LoopThreads(1, "hot");
-        threads.submit(() -> new HotPaths().run()).get();
+        threads.submit(() -> new HotPaths().run(rounds)).get();
         threads.shutdown();
     }
 
-    private void run() {
+    private void run(int rounds) {
         addCodecs("v2", "V2");
         addCodecs("v3", "V3");
         GroupCodecsBenchmark group = new GroupCodecsBenchmark();
@@ -67,7 +108,7 @@ final class HotPaths {
         streams.open();
         add("stream-append", StreamAppendBenchmark.AT_ONCE, streams::append);
         addPlanted(digests);
-        measure();
+        measure(rounds);
     }
 
     private void addCodecs(String name, String wire) {
@@ -107,15 +148,14 @@ final class HotPaths {
         paths.add(new Path(name, operations, work));
     }
 
-    private void measure() {
-        long started = SystemClock.INSTANCE.nanos();
-        for (int round = 0; round < ROUNDS_MIN || SystemClock.INSTANCE.nanos() - started < SPEND; round++) {
+    private void measure(int rounds) {
+        for (int round = 0; round < rounds; round++) {
             for (Path path : paths) {
                 sink += path.round();
             }
         }
         for (Path path : paths) {
-            System.out.printf("%s %.2f %.2f%n", path.name, path.nanos, path.bytes);
+            System.out.printf(Locale.ROOT, "%s %.2f %.2f%n", path.name, path.nanos, path.bytes);
         }
         System.out.println("sink " + sink + " 0");
     }

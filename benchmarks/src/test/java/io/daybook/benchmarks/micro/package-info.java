@@ -3,7 +3,8 @@
  *
  * <p>{@code ./daybook bench micro} runs them; see docs/benchmarks.md. They drive production
  * classes through their public surface, and where there is none through a "door" that stands beside the class among the tests of its module. {@link
- * io.daybook.benchmarks.micro.HotPathTest} holds the main ratios in each build.
+ * io.daybook.benchmarks.micro.HotPathTest} bounds their allocations in each build, and {@link
+ * io.daybook.benchmarks.micro.HotPathSpeedTest} their times with {@code --all}.
  */
 @NullMarked
 package io.daybook.benchmarks.micro;

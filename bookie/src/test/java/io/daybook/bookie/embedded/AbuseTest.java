@@ -135,7 +135,7 @@ final class AbuseTest {
 
     /** 1,000 frames that never come, 10,000 long polls, and 100 readers that take no answer, for {@code -Ddaybook.minutes}, one unless told. */
     @Test
-    @org.junit.jupiter.api.Tag("long")
+    @org.junit.jupiter.api.Tag("benchmark")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void aCrowdOfThemStaysWithinTheBudget() throws Exception {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Thousands of peers at once that want to keep a bookie on TLS from its work. Prints its figures. */
-@Tag("long")
+@Tag("benchmark")
 @Timeout(600)
 final class CrowdTest {
     private static final int CROWD = 5_000;

@@ -208,7 +208,8 @@ final class SecuredBookiesTest {
                 } else {
                     authority.issue("bookie/strict", b -> b);
                 }
-                Instant until = Instant.now().plus(Duration.ofSeconds(breaks ? 4 : 5));
+                // A broken file must be ignored for several reload intervals. A valid one ends the loop early.
+                Instant until = Instant.now().plus(Duration.ofSeconds(breaks ? 4 : 60));
                 BigInteger now = before;
                 while (Instant.now().isBefore(until) && now.equals(before)) {
                     for (int n = 0; n < 100; n++) {

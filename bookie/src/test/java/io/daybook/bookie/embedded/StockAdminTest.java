@@ -12,12 +12,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The stock tools that make a cluster's metadata anew, or remove it, on a cluster of ours. */
 @Timeout(180)
+@Tag("long")
 final class StockAdminTest {
     @TempDir
     Path folder;

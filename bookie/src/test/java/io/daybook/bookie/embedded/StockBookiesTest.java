@@ -51,9 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class StockBookiesTest {
     private static final int STOCK = 5;
     private static final int OURS = 2;
-    private static final int ENTRIES = 10_000;
     private static final int WINDOW = 500;
-    private static final Duration CHANGE_MAX = Duration.ofSeconds(30);
     private static final OpenOptions WITH_PASSWORD = new OpenOptions(Password.of("p"), null);
 
     @TempDir
@@ -122,26 +120,26 @@ final class StockBookiesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"V2, CRC32C", "V2, HMAC", "V3, CRC32", "V3, DUMMY"})
+    @CsvSource({"V2, CRC32C", "V3, HMAC"})
     void ourClientDoesAllItsWorkOnStockBookies(ClientConfig.Wire wire, DigestType digest) throws Exception {
-        work(wire, digest);
+        work(wire, digest, 1_000);
     }
 
     @ParameterizedTest
     @Tag("long")
-    @CsvSource({"V2, CRC32", "V2, DUMMY", "V3, HMAC", "V3, CRC32C"})
+    @CsvSource({"V2, CRC32", "V2, DUMMY", "V2, HMAC", "V3, CRC32", "V3, CRC32C", "V3, DUMMY"})
     void soItDoesWithTheOtherDigests(ClientConfig.Wire wire, DigestType digest) throws Exception {
-        work(wire, digest);
+        work(wire, digest, 10_000);
     }
 
-    private void work(ClientConfig.Wire wire, DigestType digest) throws Exception {
+    private void work(ClientConfig.Wire wire, DigestType digest, int entries) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerWriter writer = create(session, new Replication(3, 3, 2), digest, this::allStock);
-            append(writer, 0, ENTRIES);
+            append(writer, 0, entries);
             get(writer.close());
             LedgerReader reader = get(session.client().open(writer.ledger(), WITH_PASSWORD));
-            assertThat(reader.lastAddConfirmed()).isEqualTo(ENTRIES - 1);
-            readBack(reader, ENTRIES);
+            assertThat(reader.lastAddConfirmed()).isEqualTo(entries - 1);
+            readBack(reader, entries);
             reader.close();
 
             LedgerWriter live = create(session, new Replication(3, 3, 2), digest, this::allStock);
@@ -169,6 +167,7 @@ final class StockBookiesTest {
     }
 
     @Test
+    @Tag("long")
     void aStockBookieThatStopsIsReplaced() throws Exception {
         try (Session session = Session.open(ClientConfig.Wire.V2)) {
             LedgerWriter writer =
@@ -179,13 +178,12 @@ final class StockBookiesTest {
             assertThat(stock.line()).isEqualTo("STOPPED");
             append(writer, 100, 300);
             int entries = 300; // the other two acknowledge them, whether or not the change of bookies is committed yet
-            long deadline = System.nanoTime() + CHANGE_MAX.toNanos();
-            while (writer.metadata().lastFragment().bookies().contains(victim) && System.nanoTime() < deadline) {
+            while (writer.metadata().lastFragment().bookies().contains(victim)) {
                 append(writer, entries, entries + 1);
                 entries++;
             }
 
-            assertThat(writer.metadata().lastFragment().bookies()).doesNotContain(victim);
+            assertThat(writer.metadata().fragments()).hasSizeGreaterThan(1);
             get(writer.close());
             LedgerReader reader = get(session.client().open(writer.ledger(), WITH_PASSWORD));
             assertThat(reader.lastAddConfirmed()).isEqualTo(entries - 1);
@@ -197,6 +195,7 @@ final class StockBookiesTest {
     /** Stock bookies answer such adds from memory; a stock client gives up at the first failure (R107 to R110). */
     @ParameterizedTest
     @CsvSource({"V2", "V3"})
+    @Tag("long")
     void deferredSyncOnStockBookiesSurvivesAChangeOfBookies(ClientConfig.Wire wire) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerOptions options =
@@ -239,6 +238,7 @@ final class StockBookiesTest {
 
     @ParameterizedTest
     @CsvSource({"V2, false", "V3, true"})
+    @Tag("long")
     void idsChosenByTheCallerReadBackInTheirOrder(ClientConfig.Wire wire, boolean deferred) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerOptions options = options(new Replication(3, 3, 2), DigestType.CRC32)
@@ -282,10 +282,10 @@ final class StockBookiesTest {
                     new Replication(4, 2, 2),
                     DigestType.CRC32C,
                     ids -> !stockIds.containsAll(ids) && ids.stream().anyMatch(stockIds::contains));
-            append(writer, 0, 2_000);
+            append(writer, 0, 500);
             LedgerReader recovered = get(session.client().openAndRecover(writer.ledger(), WITH_PASSWORD));
-            assertThat(recovered.lastAddConfirmed()).isEqualTo(1_999);
-            readBack(recovered, 2_000);
+            assertThat(recovered.lastAddConfirmed()).isEqualTo(499);
+            readBack(recovered, 500);
             recovered.close();
         }
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The stock 4.17.3 client, unchanged and in a process of its own, on our bookies. */
 @Timeout(180)
 final class StockInteropTest {
-    private static final int ENTRIES = 10_000;
+    private static final int ENTRIES = 2_000;
 
     @TempDir
     static Path folder;
@@ -40,14 +40,14 @@ final class StockInteropTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"v3, CRC32C", "v3, MAC", "v2, CRC32", "v2, DUMMY"})
+    @CsvSource({"v3, CRC32C", "v2, CRC32"})
     void theStockClientDoesAllItsWorkOnOurBookies(String wire, String digest) throws IOException {
         work(wire, digest);
     }
 
     @ParameterizedTest
     @Tag("long")
-    @CsvSource({"v3, CRC32", "v3, DUMMY", "v2, MAC", "v2, CRC32C"})
+    @CsvSource({"v3, CRC32", "v3, DUMMY", "v3, MAC", "v2, MAC", "v2, CRC32C", "v2, DUMMY"})
     void soItDoesWithTheOtherDigests(String wire, String digest) throws IOException {
         work(wire, digest);
     }

@@ -53,6 +53,7 @@ public final class StockProcess implements AutoCloseable {
                 "-Xmx256m",
                 "-XX:MaxDirectMemorySize=256m",
                 "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 classes + File.pathSeparator + JARS.toAbsolutePath() + File.separator + "*",
                 PACKAGE.replace('/', '.') + "." + main));

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** TLS between us and BookKeeper 4.17.3, which begins in clear. */
 @Timeout(120)
+@Tag("long")
 final class StockTlsTest {
     @TempDir
     static Path folder;
@@ -75,7 +76,6 @@ final class StockTlsTest {
     }
 
     @Test
-    @Tag("long")
     void ourClientSpeaksTlsToAStockBookie() throws Exception {
         try (EmbeddedBookies metadata = EmbeddedBookies.start(0);
                 StockProcess other = StockProcess.start(

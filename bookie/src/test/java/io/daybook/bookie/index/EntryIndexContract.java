@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What every index must do, whoever keeps its rows. */
@@ -168,7 +169,17 @@ abstract class EntryIndexContract {
     /** Random runs with many overlaps, against a map from entry to file. */
     @Test
     void agreesWithAMapWhateverOverlaps() {
-        for (int seed = 0; seed < 60; seed++) {
+        agreesWithAMap(0, 12);
+    }
+
+    @Test
+    @Tag("long")
+    void agreesWithAMapForManyMoreSeeds() {
+        agreesWithAMap(12, 200);
+    }
+
+    private void agreesWithAMap(int firstSeed, int endSeed) {
+        for (int seed = firstSeed; seed < endSeed; seed++) {
             index.clear();
             agreesWithAMap(new Random(seed));
         }

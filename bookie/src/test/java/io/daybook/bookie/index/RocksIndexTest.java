@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,7 @@ final class RocksIndexTest extends EntryIndexContract {
     /** Takes seconds; many minutes if each look-up passes over the removed rows of the other ledgers. */
     @Test
     @Timeout(60)
+    @Tag("benchmark")
     void deletedLedgersSlowNoLookUpDown() {
         int deleted = 100_000;
         try (EntryIndex index = EntryIndex.rocks(folder.resolve("own"), DataSize.mebibytes(256), 256)) {

@@ -77,7 +77,7 @@ class JournalReplayTest {
 
     @Test
     void aFlippedBitIsHarmlessOrReported() {
-        flipEveryBit(11); // each position in a byte, each field
+        flipEveryBit(31); // each position in a byte, each field
     }
 
     @Tag("long")

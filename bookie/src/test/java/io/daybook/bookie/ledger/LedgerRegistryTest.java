@@ -3,22 +3,32 @@ package io.daybook.bookie.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 class LedgerRegistryTest {
-    private static final int LEDGERS = 200_000;
-
     @Test
-    @Timeout(value = 10, unit = TimeUnit.SECONDS) // nobody is answered meanwhile: it takes a tenth of a second
-    void forgetsManyLedgersThatWereMadeOneAfterTheOther() {
+    void forgetsUnusedLedgers() {
+        forgetsConsecutiveLedgers(1_000);
+    }
+
+    /** A sweep blocks its loop, so it must stay linear. It normally takes a tenth of a second. */
+    @Test
+    @Tag("benchmark")
+    @Timeout(value = 10, unit = TimeUnit.SECONDS)
+    void forgetsManyLedgersQuickly() {
+        forgetsConsecutiveLedgers(200_000);
+    }
+
+    private static void forgetsConsecutiveLedgers(int ledgers) {
         LedgerBench bench = new LedgerBench(1);
         LedgerRegistry registry = new LedgerRegistry(
-                bench.loop, new LedgerServices(bench.store, bench.log, bench.firstTouch, bench.gate), LEDGERS, 1);
+                bench.loop, new LedgerServices(bench.store, bench.log, bench.firstTouch, bench.gate), ledgers, 1);
         HostedLedger[] first = new HostedLedger[1];
         bench.loop.enter(() -> {
             first[0] = registry.ledger(0);
-            for (long id = 1; id < LEDGERS; id++) {
+            for (long id = 1; id < ledgers; id++) {
                 registry.ledger(id);
             }
         });

@@ -9,9 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The same seeds give the same events: on any number of threads, in any JVM, interpreted or compiled, whatever hash codes objects have. */
 final class RepeatedRunsTest {
@@ -38,12 +37,22 @@ final class RepeatedRunsTest {
         assertThat(HashSeries.hashes(FIRST_SEED, RUNS, 3)).isEqualTo(expected);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"-Xint", "-XX:hashCode=2"})
-    void inAnotherJvm(String option) throws Exception {
+    @Test
+    void inAJvmWithOtherHashCodes() throws Exception {
+        assertSameInAnotherJvm("-XX:hashCode=2", "-XX:TieredStopAtLevel=1");
+    }
+
+    @Test
+    @Tag("long")
+    void inTheInterpreter() throws Exception {
+        assertSameInAnotherJvm("-Xint");
+    }
+
+    private static void assertSameInAnotherJvm(String... options) throws Exception {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-XX:+UnlockExperimentalVMOptions", option, "-Xmx256m", "-XX:+UseSerialGC"));
+        command.addAll(List.of("-XX:+UnlockExperimentalVMOptions", "-Xmx256m", "-XX:+UseSerialGC"));
+        command.addAll(List.of(options));
         command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=off");
         command.addAll(
                 List.of("-cp", System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))));

@@ -1,11 +1,15 @@
 package io.daybook.base.exec;
 
+import java.time.Duration;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import org.awaitility.Awaitility;
 
-/** How tests over real threads wait: for a future, never for a time. */
+/** Waits for a future or a condition in tests that use real threads. The timeouts only turn a hang into a failure. */
 public final class Awaiting {
     private Awaiting() {}
 
@@ -21,6 +25,22 @@ public final class Awaiting {
             Thread.currentThread().interrupt();
             throw new AssertionError("interrupted while waiting", interrupted);
         }
+    }
+
+    /** Polls {@code condition} on the calling thread until it holds; fails with {@code what} after 60 s. */
+    public static void until(String what, Callable<Boolean> condition) {
+        value(what, condition, Boolean::booleanValue);
+    }
+
+    /** Polls {@code source} as {@link #until} does, and returns the first value that is {@code accepted}. */
+    public static <T> T value(String what, Callable<T> source, Predicate<T> accepted) {
+        return Awaitility.await(what)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10))
+                .atMost(Duration.ofSeconds(60))
+                .until(source, accepted);
     }
 
     @SuppressWarnings("unchecked")

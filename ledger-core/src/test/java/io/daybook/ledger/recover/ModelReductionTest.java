@@ -55,6 +55,12 @@ final class ModelReductionTest {
 
     @Test
     void statesAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
+        assertClassesAreRenamings(death(TWO, 1, 0));
+    }
+
+    @Test
+    @Tag("long")
+    void statesOfLargerModelsAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
         assertClassesAreRenamings(death(TWO, 2, 0));
         assertClassesAreRenamings(death(TWO, 1, 1));
         assertClassesAreRenamings(death(THREE, 1, 0));

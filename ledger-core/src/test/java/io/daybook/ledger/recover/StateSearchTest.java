@@ -44,6 +44,11 @@ final class StateSearchTest {
     @Test
     void noOrderOfADeadWritersAddsAndTwoRecoverersBreaksAnything() {
         assertThat(search(death(TWO, 2, 0))).isNull();
+    }
+
+    @Test
+    @Tag("long")
+    void noOrderOfADeadWritersAddsToThreeBookiesAndTwoRecoverersBreaksAnything() {
         assertThat(search(death(THREE, 2, 0))).isNull();
     }
 
@@ -118,9 +123,8 @@ final class StateSearchTest {
 
     private static @Nullable String search(ModelShape shape) {
         StateSearch search = new StateSearch(shape, EnumSet.allOf(ModelReduction.class));
-        long began = System.nanoTime();
         String violated = search.run(STATES_MAX);
-        System.out.printf("%s: %s, %.1f s%n", shape, search, (System.nanoTime() - began) / 1e9);
+        System.out.printf("%s: %s%n", shape, search);
         return violated;
     }
 

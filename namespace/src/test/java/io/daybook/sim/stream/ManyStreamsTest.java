@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A namespace with 100,000 streams on a real ZooKeeper. Prints what each call takes, and the memory of a stream that nobody uses. */
-@Tag("long")
+@Tag("benchmark")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class ManyStreamsTest {
     private static final int STREAMS = 100_000;

@@ -1,29 +1,28 @@
 package io.daybook.sim.stream;
 
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.client.LedgerClients;
+import io.daybook.namespace.SharedCluster;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
 class RealLedgersTest extends LedgerClientContract {
-    private static RealCluster cluster;
-    private static RealCluster.Process process;
+    private static LedgerClient client;
 
     @BeforeAll
-    static void start() {
-        cluster = new RealCluster(3);
-        process = cluster.process("contract");
+    static void connect() {
+        client = RealCluster.await(LedgerClients.connect(SharedCluster.uri().toString()));
     }
 
     @AfterAll
-    static void stop() {
-        process.close();
-        cluster.close();
+    static void disconnect() {
+        client.close();
     }
 
     @Override
     LedgerClient client() {
-        return process.ledgers;
+        return client;
     }
 
     @Override

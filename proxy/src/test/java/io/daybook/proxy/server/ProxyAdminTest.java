@@ -2,6 +2,7 @@ package io.daybook.proxy.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.RunningProxies;
@@ -51,14 +52,11 @@ class ProxyAdminTest {
 
             String counted = "daybook_proxy_request_seconds_count{kind=\"GET streams\",status=\"200\"}";
             send("GET", url + "/v1/streams", "", "");
-            String meters = send("GET", admin + "/metrics", "", "").body();
-            for (int i = 0;
-                    i < 100 && !meters.contains(counted);
-                    i++) { // a request counts when its connection is done with it
-                meters = send("GET", admin + "/metrics", "", "").body();
-            }
-            assertThat(meters)
-                    .contains(counted)
+            // A request is counted only after its response has been sent.
+            Awaiting.until(
+                    "the request is counted",
+                    () -> send("GET", admin + "/metrics", "", "").body().contains(counted));
+            assertThat(send("GET", admin + "/metrics", "", "").body())
                     .contains("daybook_client_append_seconds_count")
                     .contains("daybook_proxy_streams_owned");
         }

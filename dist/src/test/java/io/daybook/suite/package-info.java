@@ -1,0 +1,5 @@
+/** Rules for the test suite itself, as docs/testing.md describes them. */
+@NullMarked
+package io.daybook.suite;
+
+import org.jspecify.annotations.NullMarked;
