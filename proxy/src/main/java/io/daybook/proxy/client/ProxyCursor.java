@@ -34,7 +34,19 @@ final class ProxyCursor implements StreamCursor {
     }
 
     CompletableFuture<StreamCursor> take(Peer peer, CursorRequest first) {
-        turns.run(() -> requests = peer.cursors().hold(new StreamObserver<>() {
+        CompletableFuture<Long> taken = new CompletableFuture<>();
+        // One task, so that a call that fails immediately fails this request with its cause. Only then does the caller
+        // try another proxy.
+        turns.run(() -> {
+            requests = startCall(peer);
+            moves.add(taken);
+            requests.onNext(first);
+        });
+        return taken.thenApply(at -> this);
+    }
+
+    private StreamObserver<CursorRequest> startCall(Peer peer) {
+        return peer.cursors().hold(new StreamObserver<>() {
             @Override
             public void onNext(CursorResponse response) {
                 turns.run(() -> {
@@ -55,8 +67,7 @@ final class ProxyCursor implements StreamCursor {
             public void onCompleted() {
                 turns.run(() -> end(closedFailure()));
             }
-        }));
-        return move(first).thenApply(at -> this);
+        });
     }
 
     private CompletableFuture<Long> move(CursorRequest request) {
