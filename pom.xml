@@ -661,6 +661,9 @@
           <name>!quick</name>
         </property>
       </activation>
+      <modules>
+        <module>proxy/consumer</module>
+      </modules>
       <build>
         <plugins>
           <plugin>

@@ -41,7 +41,16 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>
-    <!-- Armeria needs the next three. Our BOM imports do not reach applications, which would get older versions. -->
+    <!-- The libraries of armeria-grpc, up to the test dependencies. Our BOM imports do not reach applications, which
+         would get older versions. The project in consumer/ checks the result. -->
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-core</artifactId>
