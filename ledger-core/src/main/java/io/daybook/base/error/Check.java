@@ -1,5 +1,8 @@
 package io.daybook.base.error;
 
+import java.time.Duration;
+import java.util.Objects;
+
 /**
  * Preconditions and invariants; always on, also in production. The forms for numbers make no garbage as long as all is well: as objects, they
  * would be made for each check.
@@ -26,6 +29,20 @@ public final class Check {
         if (!ok) {
             throw new IllegalArgumentException(format.formatted(value, another));
         }
+    }
+
+    /** Returns {@code value}, or throws an exception that names the argument if it is null, zero or negative. */
+    public static Duration positive(String name, Duration value) {
+        Objects.requireNonNull(value, name + " must not be null");
+        argument(value.compareTo(Duration.ZERO) > 0, "%s must be positive, but is %s", name, value);
+        return value;
+    }
+
+    /** Returns {@code value}, or throws an exception that names the argument if it is null or negative. */
+    public static Duration notNegative(String name, Duration value) {
+        Objects.requireNonNull(value, name + " must not be null");
+        argument(!value.isNegative(), "%s must not be negative, but is %s", name, value);
+        return value;
     }
 
     /** Throws {@link BrokenInvariantException}, a bug of ours that must stop the component, unless {@code ok}. */

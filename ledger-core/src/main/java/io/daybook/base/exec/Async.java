@@ -114,7 +114,7 @@ public final class Async {
      * @throws IllegalArgumentException if {@code delay} is negative
      */
     public static Promise<Void> delay(Loop loop, Duration delay) {
-        requireNotNegative(delay, "delay");
+        Check.notNegative("delay", delay);
         Promise<Void> result = loop.promise();
         Runnable complete = () -> result.complete(null);
         if (delay.isZero()) {
@@ -138,7 +138,7 @@ public final class Async {
      */
     public static <T extends @Nullable Object> Promise<T> withTimeout(
             Loop loop, Duration timeout, String operation, CompletionStage<T> stage) {
-        requireNotNegative(timeout, "timeout");
+        Check.notNegative("timeout", timeout);
         Objects.requireNonNull(operation, "operation");
         Promise<T> result = loop.adopt(stage);
         scheduleFor(
@@ -188,17 +188,5 @@ public final class Async {
                 result.whenComplete((value, failure) -> timer.cancel());
             }
         });
-    }
-
-    static Duration requireNotNegative(Duration duration, String name) {
-        Objects.requireNonNull(duration, name);
-        Check.argument(!duration.isNegative(), "%s must not be negative, but is %s", name, duration);
-        return duration;
-    }
-
-    static Duration requirePositive(Duration duration, String name) {
-        Objects.requireNonNull(duration, name);
-        Check.argument(duration.compareTo(Duration.ZERO) > 0, "%s must be positive, but is %s", name, duration);
-        return duration;
     }
 }

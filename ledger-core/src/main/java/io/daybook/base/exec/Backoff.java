@@ -22,7 +22,7 @@ public interface Backoff {
      * @throws IllegalArgumentException if {@code delay} is not positive
      */
     static Backoff fixed(Duration delay) {
-        Async.requirePositive(delay, "delay");
+        Check.positive("delay", delay);
         return (failures, lastFailure) -> delay;
     }
 
@@ -33,8 +33,8 @@ public interface Backoff {
      * @throws IllegalArgumentException if {@code initial} is not positive or is longer than {@code max}
      */
     static Backoff exponential(Duration initial, Duration max) {
-        long initialNanos = Deadline.nanos(Async.requirePositive(initial, "initial delay"));
-        long maxNanos = Deadline.nanos(Async.requirePositive(max, "maximum delay"));
+        long initialNanos = Deadline.nanos(Check.positive("initial delay", initial));
+        long maxNanos = Deadline.nanos(Check.positive("maximum delay", max));
         Check.argument(initial.compareTo(max) <= 0, "initial delay %s must not exceed maximum delay %s", initial, max);
         return (failures, lastFailure) -> {
             Check.argument(failures >= 1, "failures must be at least 1, but is %d", failures);

@@ -1,6 +1,7 @@
 package io.daybook.base.exec;
 
 import io.daybook.base.error.BrokenInvariantException;
+import io.daybook.base.error.Check;
 import io.daybook.base.time.Deadline;
 import java.time.Duration;
 import java.util.Objects;
@@ -87,7 +88,7 @@ public final class PeriodicTask implements AutoCloseable {
     }
 
     private static Supplier<Duration> constant(Duration interval) {
-        Async.requirePositive(interval, "interval");
+        Check.positive("interval", interval);
         return () -> interval;
     }
 
@@ -97,7 +98,7 @@ public final class PeriodicTask implements AutoCloseable {
      * @throws IllegalArgumentException if {@code initialDelay} is negative
      */
     public void start(Duration initialDelay) {
-        Async.requireNotNegative(initialDelay, "initial delay");
+        Check.notNegative("initial delay", initialDelay);
         Async.runFor(stopped, () -> {
             if (state == State.NEW) {
                 scheduleRun(initialDelay);
@@ -205,7 +206,7 @@ public final class PeriodicTask implements AutoCloseable {
             if (isClosed()) {
                 stop();
             } else {
-                scheduleRun(triggeredDuringRun ? Duration.ZERO : Async.requireNotNegative(interval.get(), "interval"));
+                scheduleRun(triggeredDuringRun ? Duration.ZERO : Check.notNegative("interval", interval.get()));
             }
         } catch (RuntimeException | Error bug) {
             stop();

@@ -1,5 +1,6 @@
 package io.daybook.base.exec;
 
+import io.daybook.base.error.Check;
 import io.daybook.base.time.Deadline;
 import java.time.Duration;
 import java.util.Objects;
@@ -93,7 +94,7 @@ public final class Retry<T extends @Nullable Object> {
         if (failures < Integer.MAX_VALUE) {
             failures++;
         }
-        Duration wanted = Async.requireNotNegative(backoff.delay(failures, failure), "backoff delay");
+        Duration wanted = Check.notNegative("backoff delay", backoff.delay(failures, failure));
         Duration delay = Duration.ofNanos(Math.min(Deadline.nanos(wanted), remainingNanos));
         LOG.debug("attempt {} failed, retrying in {} ms", failures, delay.toMillis(), failure);
         pendingDelay = Async.delay(loop, delay);

@@ -233,7 +233,7 @@ public record ClientConfig(
         return new Builder(this);
     }
 
-    /** Builds a {@link ClientConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    /** Builds a {@link ClientConfig}. The setters and {@link #build} reject invalid values. Not thread-safe. */
     public static final class Builder {
         private Duration addTimeout;
         private Duration readTimeout;
@@ -267,13 +267,13 @@ public record ClientConfig(
 
         /** Sets how long a bookie may take to acknowledge an entry. */
         public Builder addTimeout(Duration addTimeout) {
-            this.addTimeout = addTimeout;
+            this.addTimeout = Check.positive("addTimeout", addTimeout);
             return this;
         }
 
         /** Sets how long a bookie may take to respond to a read. */
         public Builder readTimeout(Duration readTimeout) {
-            this.readTimeout = readTimeout;
+            this.readTimeout = Check.positive("readTimeout", readTimeout);
             return this;
         }
 
@@ -285,31 +285,31 @@ public record ClientConfig(
 
         /** Sets the maximum number of bytes in flight per writer. */
         public Builder windowSize(DataSize windowSize) {
-            this.windowSize = windowSize;
+            this.windowSize = Objects.requireNonNull(windowSize, "windowSize must not be null");
             return this;
         }
 
         /** Sets how many bytes a bookie may lag behind its ensemble before a writer continues without it. */
         public Builder bookieBudget(DataSize bookieBudget) {
-            this.bookieBudget = bookieBudget;
+            this.bookieBudget = Objects.requireNonNull(bookieBudget, "bookieBudget must not be null");
             return this;
         }
 
         /** Sets the maximum number of bytes in flight per range read. */
         public Builder readAhead(DataSize readAhead) {
-            this.readAhead = readAhead;
+            this.readAhead = Objects.requireNonNull(readAhead, "readAhead must not be null");
             return this;
         }
 
         /** Sets how long a read waits for one bookie before it is also sent to another. */
         public Builder hedgeDelay(Duration hedgeDelay) {
-            this.hedgeDelay = hedgeDelay;
+            this.hedgeDelay = Check.notNegative("hedgeDelay", hedgeDelay);
             return this;
         }
 
         /** Sets how long a failed bookie is excluded from new fragments. */
         public Builder quarantine(Duration quarantine) {
-            this.quarantine = quarantine;
+            this.quarantine = Check.notNegative("quarantine", quarantine);
             return this;
         }
 
@@ -321,25 +321,25 @@ public record ClientConfig(
 
         /** Sets the largest frame that the bookies accept. */
         public Builder frameSizeMax(DataSize frameSizeMax) {
-            this.frameSizeMax = frameSizeMax;
+            this.frameSizeMax = Objects.requireNonNull(frameSizeMax, "frameSizeMax must not be null");
             return this;
         }
 
         /** Sets the wire format of adds and reads. */
         public Builder wire(Wire wire) {
-            this.wire = wire;
+            this.wire = Objects.requireNonNull(wire, "wire must not be null");
             return this;
         }
 
         /** Sets how bookies are chosen for a ledger. */
         public Builder placement(PlacementConfig placement) {
-            this.placement = placement;
+            this.placement = Objects.requireNonNull(placement, "placement must not be null");
             return this;
         }
 
         /** Sets the encryption of connections to bookies. */
         public Builder tls(TlsSettings tls) {
-            this.tls = tls;
+            this.tls = Objects.requireNonNull(tls, "tls must not be null");
             return this;
         }
 

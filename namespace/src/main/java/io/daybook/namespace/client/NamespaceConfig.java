@@ -1,6 +1,7 @@
 package io.daybook.namespace.client;
 
 import io.daybook.base.error.Check;
+import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
@@ -85,11 +86,17 @@ public record NamespaceConfig(
     }
 
     public NamespaceConfig withStreamRoot(String next) {
-        return toBuilder().streamRoot(next).build();
+        // Accepts what the constructor accepts; the setter is stricter.
+        Builder builder = toBuilder();
+        builder.streamRoot = next;
+        return builder.build();
     }
 
     public NamespaceConfig withNamespace(String next) {
-        return toBuilder().namespace(next).build();
+        // Accepts what the constructor accepts; the setter is stricter.
+        Builder builder = toBuilder();
+        builder.namespace = next;
+        return builder.build();
     }
 
     public NamespaceConfig withAddress(String next) {
@@ -122,7 +129,7 @@ public record NamespaceConfig(
         return new Builder(this);
     }
 
-    /** Builds a {@link NamespaceConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    /** Builds a {@link NamespaceConfig}. The setters and {@link #build} reject invalid values. Not thread-safe. */
     public static final class Builder {
         private String streamRoot;
         private String namespace;
@@ -146,37 +153,44 @@ public record NamespaceConfig(
 
         /** Sets the path in the metadata store below which namespaces are stored. */
         public Builder streamRoot(String streamRoot) {
+            Objects.requireNonNull(streamRoot, "streamRoot must not be null");
+            Check.argument(
+                    streamRoot.startsWith("/") && !streamRoot.endsWith("/"),
+                    "streamRoot must be an absolute path such as /daybook, but is '%s'",
+                    streamRoot);
             this.streamRoot = streamRoot;
             return this;
         }
 
         /** Sets the name of the namespace. */
         public Builder namespace(String namespace) {
+            Objects.requireNonNull(namespace, "namespace must not be null");
+            NamespaceLayout.checkName(namespace);
             this.namespace = namespace;
             return this;
         }
 
         /** Sets the address that other processes see when this process owns a stream. */
         public Builder address(String address) {
-            this.address = address;
+            this.address = Objects.requireNonNull(address, "address must not be null");
             return this;
         }
 
         /** Sets how streams are written. */
         public Builder writer(WriterConfig writer) {
-            this.writer = writer;
+            this.writer = Objects.requireNonNull(writer, "writer must not be null");
             return this;
         }
 
         /** Sets how streams are read. */
         public Builder reader(ReaderConfig reader) {
-            this.reader = reader;
+            this.reader = Objects.requireNonNull(reader, "reader must not be null");
             return this;
         }
 
         /** Sets how long opening the namespace waits for the metadata store. */
         public Builder openTimeout(Duration openTimeout) {
-            this.openTimeout = openTimeout;
+            this.openTimeout = Check.positive("openTimeout", openTimeout);
             return this;
         }
 
@@ -188,7 +202,7 @@ public record NamespaceConfig(
 
         /** Sets the host and port of this process's admin server, or an empty string if it has none. */
         public Builder adminAddress(String adminAddress) {
-            this.adminAddress = adminAddress;
+            this.adminAddress = Objects.requireNonNull(adminAddress, "adminAddress must not be null");
             return this;
         }
 

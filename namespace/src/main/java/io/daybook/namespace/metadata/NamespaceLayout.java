@@ -29,11 +29,16 @@ public record NamespaceLayout(String root) {
 
     /** Root and namespace as given to commands. */
     public static NamespaceLayout of(String streamRoot, String namespace) {
+        checkName(namespace);
+        return new NamespaceLayout(streamRoot + "/" + namespace);
+    }
+
+    /** Throws {@link IllegalArgumentException} unless {@code namespace} is a valid name. */
+    public static void checkName(String namespace) {
         Check.argument(
                 !namespace.isEmpty() && namespace.indexOf('/') < 0 && !namespace.startsWith("."),
                 "'%s' is not the name of a namespace",
                 namespace);
-        return new NamespaceLayout(streamRoot + "/" + namespace);
     }
 
     public String config() {

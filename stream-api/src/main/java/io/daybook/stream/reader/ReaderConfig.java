@@ -58,7 +58,7 @@ public record ReaderConfig(
         return new Builder(this);
     }
 
-    /** Builds a {@link ReaderConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    /** Builds a {@link ReaderConfig}. The setters and {@link #build} reject invalid values. Not thread-safe. */
     public static final class Builder {
         private DataSize readAheadSize;
         private int readAheadEntries;
@@ -78,31 +78,32 @@ public record ReaderConfig(
 
         /** Sets the maximum number of bytes prefetched per reader. */
         public Builder readAheadSize(DataSize readAheadSize) {
-            this.readAheadSize = readAheadSize;
+            this.readAheadSize = Objects.requireNonNull(readAheadSize, "readAheadSize must not be null");
             return this;
         }
 
         /** Sets the maximum number of batches prefetched per reader. */
         public Builder readAheadEntries(int readAheadEntries) {
+            Check.argument(readAheadEntries > 0, "readAheadEntries must be positive, but is %d", readAheadEntries);
             this.readAheadEntries = readAheadEntries;
             return this;
         }
 
         /** Sets how long a bookie may hold a long poll. */
         public Builder pollTimeout(Duration pollTimeout) {
-            this.pollTimeout = pollTimeout;
+            this.pollTimeout = Check.notNegative("pollTimeout", pollTimeout);
             return this;
         }
 
         /** Sets how often the stream's metadata is reread while no segment has the next offset. */
         public Builder refreshInterval(Duration refreshInterval) {
-            this.refreshInterval = refreshInterval;
+            this.refreshInterval = Check.notNegative("refreshInterval", refreshInterval);
             return this;
         }
 
         /** Sets how long a reader waits without progress before it checks for missed changes. */
         public Builder stallCheck(Duration stallCheck) {
-            this.stallCheck = stallCheck;
+            this.stallCheck = Check.notNegative("stallCheck", stallCheck);
             return this;
         }
 

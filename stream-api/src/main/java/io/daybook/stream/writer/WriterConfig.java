@@ -149,7 +149,10 @@ public record WriterConfig(
     }
 
     public WriterConfig withQueueSizeMax(DataSize next) {
-        return toBuilder().queueSizeMax(next).build();
+        // Accepts what the constructor accepts; the setter is stricter.
+        Builder builder = toBuilder();
+        builder.queueSizeMax = next;
+        return builder.build();
     }
 
     public WriterConfig withRepairGiveUp(Duration next) {
@@ -179,7 +182,7 @@ public record WriterConfig(
         return new Builder(this);
     }
 
-    /** Builds a {@link WriterConfig}. Values are validated by {@link #build}. Not thread-safe. */
+    /** Builds a {@link WriterConfig}. The setters and {@link #build} reject invalid values. Not thread-safe. */
     public static final class Builder {
         private DataSize targetBatchSize;
         private Duration linger;
@@ -210,13 +213,13 @@ public record WriterConfig(
 
         /** Sets the size at which a batch is sent even while others are in flight. */
         public Builder targetBatchSize(DataSize targetBatchSize) {
-            this.targetBatchSize = targetBatchSize;
+            this.targetBatchSize = Objects.requireNonNull(targetBatchSize, "targetBatchSize must not be null");
             return this;
         }
 
         /** Sets how long a smaller batch waits for more records; zero waits for the batches in flight. */
         public Builder linger(Duration linger) {
-            this.linger = linger;
+            this.linger = Check.notNegative("linger", linger);
             return this;
         }
 
@@ -234,25 +237,27 @@ public record WriterConfig(
 
         /** Sets the maximum number of bytes in flight per stream. */
         public Builder inflightSizeMax(DataSize inflightSizeMax) {
-            this.inflightSizeMax = inflightSizeMax;
+            this.inflightSizeMax = Objects.requireNonNull(inflightSizeMax, "inflightSizeMax must not be null");
             return this;
         }
 
         /** Sets the maximum number of bytes waiting to be sent per stream. */
         public Builder queueSizeMax(DataSize queueSizeMax) {
+            Objects.requireNonNull(queueSizeMax, "queueSizeMax must not be null");
+            Check.argument(queueSizeMax.bytes() > 0, "queueSizeMax must be positive, but is %s", queueSizeMax);
             this.queueSizeMax = queueSizeMax;
             return this;
         }
 
         /** Sets how long a new owner tries to recover the segments of the previous one. */
         public Builder recoveryTimeout(Duration recoveryTimeout) {
-            this.recoveryTimeout = recoveryTimeout;
+            this.recoveryTimeout = Check.notNegative("recoveryTimeout", recoveryTimeout);
             return this;
         }
 
         /** Sets how long a writer tries to continue after a ledger has failed. */
         public Builder repairGiveUp(Duration repairGiveUp) {
-            this.repairGiveUp = repairGiveUp;
+            this.repairGiveUp = Check.notNegative("repairGiveUp", repairGiveUp);
             return this;
         }
 
@@ -261,13 +266,13 @@ public record WriterConfig(
          * not called, the lease becomes the longest that the new delay allows.
          */
         public Builder fencedDeleteDelay(Duration fencedDeleteDelay) {
-            this.fencedDeleteDelay = fencedDeleteDelay;
+            this.fencedDeleteDelay = Check.notNegative("fencedDeleteDelay", fencedDeleteDelay);
             return this;
         }
 
         /** Sets how long other unused ledgers are kept for readers. */
         public Builder readGrace(Duration readGrace) {
-            this.readGrace = readGrace;
+            this.readGrace = Check.notNegative("readGrace", readGrace);
             return this;
         }
 
@@ -276,7 +281,7 @@ public record WriterConfig(
          * fenced delete delay, or 1 s if that is longer.
          */
         public Builder ownerLease(Duration ownerLease) {
-            this.ownerLease = ownerLease;
+            this.ownerLease = Check.positive("ownerLease", ownerLease);
             return this;
         }
 
