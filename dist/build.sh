@@ -143,6 +143,8 @@ run_tests() {
     echo
     [ -n "$long" ] || echo "Not run without --all: the tests tagged long, external or benchmark."
     summary
+    # A compiler error or a crashed test JVM is in no report.
+    [ "$code" -eq 0 ] || say "the build failed, so later tests did not run; see Maven's errors above the summary."
     exit $code
 }
 

@@ -6,16 +6,20 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
 import com.tngtech.archunit.core.domain.JavaMember;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.properties.HasAnnotations;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds violations of the rules for tests in compiled test classes. Each method returns one message per violation. */
@@ -33,8 +37,11 @@ final class SuiteRules {
             "net.jqwik.api.Example",
             "com.tngtech.archunit.junit.ArchTest");
 
-    private static final Set<String> NESTING_ANNOTATIONS =
-            Set.of("org.junit.jupiter.api.Nested", "net.jqwik.api.Group");
+    private static final String JUPITER = "org.junit.jupiter";
+    private static final String JQWIK = "net.jqwik";
+    private static final String ARCHUNIT = "com.tngtech.archunit";
+    private static final String NESTED = "org.junit.jupiter.api.Nested";
+    private static final String GROUP = "net.jqwik.api.Group";
 
     private static final String TIMING = "wait for a condition with Awaiting.until, or tag the test \"benchmark\"";
     private static final String SEED = "use a Random with a fixed seed";
@@ -48,8 +55,14 @@ final class SuiteRules {
             "java.util.Random.<init>()", SEED,
             "java.util.SplittableRandom.<init>()", SEED,
             "java.util.concurrent.ThreadLocalRandom.current()", SEED,
+            "java.util.Collections.shuffle(java.util.List)", SEED,
             "java.lang.Math.random()", SEED,
             "io.daybook.process.Programs.installed(java.lang.String)", TOOL);
+
+    private static final Set<String> SLEEPS = Set.of(
+            "java.lang.Thread.sleep",
+            "java.util.concurrent.TimeUnit.sleep",
+            "java.util.concurrent.locks.LockSupport.parkNanos");
 
     private final Set<JavaClass> classes;
 
@@ -72,7 +85,56 @@ final class SuiteRules {
             } else {
                 remedy = "make it a @Nested inner class of a class whose name ends in Test";
             }
-            found.add("the tests of %s never run: %s".formatted(type.getName(), remedy));
+            found.add("the tests of %s may never run: %s".formatted(type.getName(), remedy));
+        }
+        return found;
+    }
+
+    /** Finds test methods that their engine skips, most of them without a word. */
+    Set<String> methodsThatNeverRun() {
+        Set<String> found = new TreeSet<>();
+        for (JavaClass type : classes) {
+            for (JavaMethod method : type.getMethods()) {
+                boolean jqwik = isTestOf(method, JQWIK);
+                boolean jupiter = isTestOf(method, JUPITER);
+                String remedy = null;
+                if ((jqwik || jupiter)
+                        && !Collections.disjoint(
+                                method.getModifiers(), Set.of(JavaModifier.PRIVATE, JavaModifier.STATIC))) {
+                    remedy = "make it neither private nor static";
+                } else if (type.isInnerClass() && (jqwik || jupiter) && !type.isAnnotatedWith(jqwik ? GROUP : NESTED)) {
+                    remedy = "put a property into a @Group and a Jupiter test into a @Nested class";
+                } else if (!jqwik && !jupiter && overridesATest(method)) {
+                    remedy = "repeat the annotation of the test that it overrides";
+                }
+                if (remedy != null) {
+                    found.add("%s never runs: %s".formatted(method.getFullName(), remedy));
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Finds tests with the tag annotation of another engine, which their own engine ignores. */
+    Set<String> ignoredTags() {
+        Set<String> found = new TreeSet<>();
+        for (JavaClass type : classes) {
+            tests(type).forEach(test -> {
+                String engine = Stream.of(JUPITER, JQWIK)
+                        .filter(each -> isTestOf(test, each))
+                        .findAny()
+                        .orElse(ARCHUNIT);
+                List<JavaAnnotation<?>> annotations = new ArrayList<>(test.getAnnotations());
+                annotations.addAll(type.getAnnotations());
+                Set<String> honored = annotations.stream()
+                        .filter(annotation -> annotation.getRawType().getName().startsWith(engine))
+                        .flatMap(SuiteRules::tagValues)
+                        .collect(Collectors.toSet());
+                if (!annotations.stream().flatMap(SuiteRules::tagValues).allMatch(honored::contains)) {
+                    found.add("a tag of %s is ignored: use the tag annotation of %s"
+                            .formatted(test.getFullName(), engine));
+                }
+            });
         }
         return found;
     }
@@ -94,9 +156,7 @@ final class SuiteRules {
         Set<String> found = new TreeSet<>();
         classes.stream()
                 .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
-                .filter(call -> call.getName().equals("sleep")
-                        && Set.of("java.lang.Thread", "java.util.concurrent.TimeUnit")
-                                .contains(call.getTargetOwner().getName()))
+                .filter(call -> SLEEPS.contains(call.getTargetOwner().getName() + "." + call.getName()))
                 .forEach(call -> found.add(call.getDescription() + ": wait for a condition with Awaiting.until"));
         return found;
     }
@@ -110,7 +170,9 @@ final class SuiteRules {
         while (!pending.isEmpty()) {
             for (JavaCodeUnitAccess<?> call : calls(pending.remove())) {
                 AccessTarget.CodeUnitAccessTarget target = call.getTarget();
-                String remedy = MACHINE_DEPENDENT.get(target.getFullName());
+                String remedy = target.getName().startsWith("assertTimeout")
+                        ? TIMING
+                        : MACHINE_DEPENDENT.get(target.getFullName());
                 if (remedy != null) {
                     found.add(call.getDescription() + ": " + remedy);
                 } else {
@@ -158,7 +220,7 @@ final class SuiteRules {
             return type.getSimpleName().endsWith("Test");
         }
         return type.isInnerClass()
-                && NESTING_ANNOTATIONS.stream().anyMatch(type::isAnnotatedWith)
+                && Stream.of(NESTED, GROUP).anyMatch(type::isAnnotatedWith)
                 && runs(type.getEnclosingClass().orElseThrow());
     }
 
@@ -166,6 +228,18 @@ final class SuiteRules {
     private static Stream<JavaMember> tests(JavaClass type) {
         return type.getAllMembers().stream()
                 .filter(member -> TEST_ANNOTATIONS.stream().anyMatch(member::isMetaAnnotatedWith));
+    }
+
+    private static boolean isTestOf(JavaMember member, String engine) {
+        return TEST_ANNOTATIONS.stream().filter(name -> name.startsWith(engine)).anyMatch(member::isMetaAnnotatedWith);
+    }
+
+    private static boolean overridesATest(JavaMethod method) {
+        return tests(method.getOwner())
+                .anyMatch(test -> test instanceof JavaMethod inherited
+                        && !inherited.equals(method)
+                        && inherited.getName().equals(method.getName())
+                        && inherited.getRawParameterTypes().equals(method.getRawParameterTypes()));
     }
 
     private static Stream<String> tags(HasAnnotations<?> element) {

@@ -7,6 +7,7 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,6 +23,22 @@ final class SuiteRulesTest {
         @Tag("lnog")
         void sleeps() throws InterruptedException {
             Thread.sleep(1);
+        }
+    }
+
+    @SuppressWarnings({"UnusedMethod", "ClassCanBeStatic"})
+    static final class Skipped extends Contract {
+        @Test
+        private void hidden() {}
+
+        @Override
+        void holds(int value) {}
+
+        @Nested
+        @Tag("long")
+        final class Inner {
+            @Property
+            void nested() {}
         }
     }
 
@@ -51,7 +68,7 @@ final class SuiteRulesTest {
     @Test
     void findsAClassWhoseNameDoesNotEndInTest() {
         assertThat(rulesFor(MisnamedSample.class, Contract.class).testsThatNeverRun())
-                .contains("the tests of io.daybook.suite.MisnamedSample never run:"
+                .contains("the tests of io.daybook.suite.MisnamedSample may never run:"
                         + " rename the class so that it ends in Test");
     }
 
@@ -60,7 +77,7 @@ final class SuiteRulesTest {
         assertThat(rulesFor(Contract.class).testsThatNeverRun())
                 .singleElement()
                 .asString()
-                .contains("Contract never run: add a subclass");
+                .contains("Contract may never run: add a subclass");
     }
 
     @Test
@@ -68,7 +85,24 @@ final class SuiteRulesTest {
         assertThat(rulesFor(StaticallyNested.class, SuiteRulesTest.class).testsThatNeverRun())
                 .singleElement()
                 .asString()
-                .contains("StaticallyNested never run: make it a @Nested inner class");
+                .contains("StaticallyNested may never run: make it a @Nested inner class");
+    }
+
+    @Test
+    void findsMethodsThatTheirEngineSkips() {
+        assertThat(rulesFor(Skipped.class, Skipped.Inner.class, Contract.class).methodsThatNeverRun())
+                .satisfiesExactlyInAnyOrder(
+                        method -> assertThat(method).contains("hidden()", "neither private nor static"),
+                        method -> assertThat(method).contains("holds(int)", "repeat the annotation"),
+                        method -> assertThat(method).contains("nested()", "@Group"));
+    }
+
+    @Test
+    void findsATagOfAnotherEngine() {
+        assertThat(rulesFor(Skipped.Inner.class, Mixed.class).ignoredTags())
+                .singleElement()
+                .asString()
+                .contains("nested()", "net.jqwik");
     }
 
     @Test

@@ -68,10 +68,12 @@ final class SuiteTest {
     @Test
     void everyTestRuns() {
         assertThat(rules.testsThatNeverRun()).isEmpty();
+        assertThat(rules.methodsThatNeverRun()).isEmpty();
     }
 
     @Test
-    void everyTagIsKnown() {
+    void everyTagTakesEffect() {
+        assertThat(rules.ignoredTags()).isEmpty();
         assertThat(rules.unknownTags()).isEmpty();
     }
 

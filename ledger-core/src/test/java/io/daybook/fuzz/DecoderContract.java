@@ -3,6 +3,7 @@ package io.daybook.fuzz;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +43,8 @@ public abstract class DecoderContract {
     }
 
     private Stream<Target> chosen() {
+        List<String> names = targets.all().stream().map(Target::name).toList();
+        assumeTrue(ONLY.isEmpty() || names.contains(ONLY), "this module has no decoder " + ONLY + ", only " + names);
         return targets.all().stream()
                 .filter(target -> ONLY.isEmpty() || target.name().equals(ONLY));
     }
