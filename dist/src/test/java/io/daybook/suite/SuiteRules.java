@@ -90,7 +90,7 @@ final class SuiteRules {
         return found;
     }
 
-    /** Finds test methods that their engine skips, most of them without a word. */
+    /** Finds test methods that their engine skips, in most cases silently. */
     Set<String> methodsThatNeverRun() {
         Set<String> found = new TreeSet<>();
         for (JavaClass type : classes) {
