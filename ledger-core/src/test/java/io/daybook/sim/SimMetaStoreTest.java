@@ -54,6 +54,29 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
+    void aRestoreTakesNodesVersionsAndSequencesBackAndEndsSessions() {
+        await(store.ensure("/a", loop()));
+        await(store.create("/ephemeral", new byte[0], Mode.EPHEMERAL, loop()));
+        SimMetadata.Backup backup = world.metadata().backup();
+        String first = await(store.create("/a/n-", new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop()));
+        await(store.cas("/a", new byte[1], 0, loop()));
+        await(store.ensure("/later", loop()));
+        long session = store.sessionId();
+
+        world.metadata().restore(backup);
+        world.runFor(Duration.ofSeconds(1));
+
+        assertThat(store.sessionId()).isNotEqualTo(session);
+        assertThat(await(store.get("/later", loop()))).isNull();
+        assertThat(await(store.get("/a", loop())).version()).isZero();
+        assertThat(await(store.create("/a/n-", new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop())))
+                .isEqualTo(first);
+        assertThat(await(store.get("/ephemeral", loop())).ephemeralOwner()).isEqualTo(session);
+        world.runFor(Duration.ofSeconds(10));
+        assertThat(await(store.get("/ephemeral", loop()))).isNull();
+    }
+
+    @Test
     void aLostReplyIsAmbiguousWhetherTheWriteHappenedOrNot() {
         world.metadata().loseNextReply(true);
         ambiguous("/happened");

@@ -60,6 +60,48 @@ public final class SimMetadata {
         return () -> replaceAll(lost);
     }
 
+    /** A copy of all nodes, including ephemeral ones, with their versions and sequence counters. */
+    public static final class Backup {
+        private final Map<String, Node> nodes = new LinkedHashMap<>();
+        private final Map<String, Integer> sequences = new LinkedHashMap<>();
+
+        private Backup() {}
+    }
+
+    /** Takes a backup. It can be restored any number of times. */
+    public Backup backup() {
+        Backup backup = new Backup();
+        backup.nodes.put("/", root.now());
+        collect(root, backup.nodes);
+        backup.nodes
+                .keySet()
+                .forEach(path -> backup.sequences.put(path, place(path).sequence()));
+        return backup;
+    }
+
+    /**
+     * Restores a backup. Nodes, versions and sequence counters go back, and no read returns a later state again. All
+     * sessions end. As in ZooKeeper, the ephemeral nodes of the backup reappear and stay for one session timeout.
+     * {@link #changes} keeps growing, because it serves observers and no client sees it.
+     */
+    public void restore(Backup backup) {
+        world.note(SimWorld.METADATA, "restored", backup.nodes.size(), 0);
+        List.copyOf(sessions.values()).forEach(SimMetaStore::expire);
+        sessions.clear();
+        change++;
+        backup.nodes.keySet().forEach(this::place);
+        reset(root, backup);
+        Set<Long> owners = new LinkedHashSet<>();
+        backup.nodes.values().forEach(node -> owners.add(node.ephemeralOwner()));
+        owners.remove(0L);
+        world.after(sessionTimeout.toNanos(), true, () -> owners.forEach(this::removeEphemeralNodes));
+    }
+
+    private void reset(SimZnode node, Backup backup) {
+        node.reset(change, backup.nodes.get(node.path()), backup.sequences.getOrDefault(node.path(), 0));
+        node.all().forEach(child -> reset(child, backup));
+    }
+
     private void replaceAll(Map<String, Node> nodes) {
         world.note(SimWorld.METADATA, "replaced", nodes.size(), 0);
         change++;
@@ -173,6 +215,10 @@ public final class SimMetadata {
             return;
         }
         world.note(SimWorld.METADATA, "session ends", session, 0);
+        removeEphemeralNodes(session);
+    }
+
+    private void removeEphemeralNodes(long session) {
         List<SimZnode> owned = new ArrayList<>();
         collect(root, session, owned);
         if (!owned.isEmpty()) {

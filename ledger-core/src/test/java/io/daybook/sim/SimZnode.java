@@ -70,6 +70,18 @@ final class SimZnode {
         states.removeIf(state -> state.change == change);
     }
 
+    /** Replaces the whole history, so that no stale read returns an earlier state. */
+    void reset(long change, @Nullable Node node, int nextSequence) {
+        states.clear();
+        states.add(new State(change, node));
+        trimmed = true;
+        sequence = nextSequence;
+    }
+
+    int sequence() {
+        return sequence;
+    }
+
     int nextSequence() {
         return sequence++;
     }
