@@ -30,12 +30,15 @@ import io.daybook.ledger.metadata.SameClusterStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +46,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class ZooKeeperMetaStoreTest extends MetaStoreContract {
@@ -221,6 +226,57 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
                             MetaException.class,
                             failure -> assertThat(failure.kind()).isEqualTo(Kind.UNAVAILABLE))
                     .hasMessageContaining("127.0.0.1:" + port);
+        }
+    }
+
+    @Test
+    void opensANewSessionWhenTheServerWasRestoredFromABackup(@TempDir Path newer, @TempDir Path older) {
+        EmbeddedZooKeeper first = EmbeddedZooKeeper.start(newer, 0);
+        int port = first.address().port();
+        try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(first.uri(), Duration.ofMinutes(1), loop))) {
+            await(client.ensure("/a/b/c/d/e/f", loop));
+            long session = client.sessionId();
+
+            first.close();
+
+            try (EmbeddedZooKeeper restored = EmbeddedZooKeeper.start(older, port)) {
+                assertThat(await(client.get("/a", loop))).isNull();
+                assertThat(client.sessionId()).isNotEqualTo(session);
+            }
+        }
+    }
+
+    /** Only what a quorum commits gets a transaction id. */
+    @Test
+    void linearizableReadsShareTransactions() {
+        ZxidClient connection = (ZxidClient) store.connection();
+        await(store.get("/", loop));
+        long before = connection.lastZxid();
+
+        List<CompletionStage<MetaStore.Node>> reads = new ArrayList<>();
+        for (int i = 0; i < 1000; i++) {
+            reads.add(store.getLinearizable("/", loop));
+        }
+        reads.forEach(this::await);
+
+        assertThat(connection.lastZxid() - before).isBetween(1L, 999L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {ZooDefs.Perms.READ, ZooDefs.Perms.CREATE})
+    void aLinearizableReadIsCommittedWhateverTheRootPermits(int permissions) throws Exception {
+        ZxidClient connection = (ZxidClient) store.connection();
+        await(store.ensure(root(), loop));
+        ACL restricted = new ACL(permissions | ZooDefs.Perms.ADMIN, ZooDefs.Ids.ANYONE_ID_UNSAFE);
+        connection.setACL("/", Collections.singletonList(restricted), -1);
+        try {
+            long before = connection.lastZxid();
+
+            assertThat(await(store.getLinearizable(root(), loop))).isNotNull();
+
+            assertThat(connection.lastZxid()).isGreaterThan(before);
+        } finally {
+            connection.setACL("/", ZooDefs.Ids.OPEN_ACL_UNSAFE, -1);
         }
     }
 

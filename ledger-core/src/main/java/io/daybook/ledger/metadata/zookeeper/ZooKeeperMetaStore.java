@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.common.PathUtils;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +53,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
     private final NodeAccess access;
     private final ZooKeeperWatches watches;
     private final ZooKeeperSession session;
+    private final QuorumBarrier barrier;
     private final long onlySession; // 0: whichever there is
 
     private ZooKeeperMetaStore(MetadataUri uri, Duration sessionTimeout) {
@@ -59,6 +61,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
         this.access = new NodeAccess(uri.root());
         this.watches = new ZooKeeperWatches();
         this.session = new ZooKeeperSession(uri, sessionTimeout, watches::connected);
+        this.barrier = new QuorumBarrier();
         this.onlySession = 0;
     }
 
@@ -67,6 +70,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
         this.access = whole.access;
         this.watches = whole.watches;
         this.session = whole.session;
+        this.barrier = whole.barrier;
         this.onlySession = onlySession;
     }
 
@@ -147,19 +151,16 @@ public final class ZooKeeperMetaStore implements MetaStore {
 
     @Override
     public Promise<@Nullable Node> getLinearizable(String path, Loop loop) {
-        return read(
-                "reading " + path,
-                loop,
-                (server, call) -> server.sync(
-                        path,
-                        (rc, asked, context) -> {
-                            if (Replies.code(rc) == Code.OK) {
-                                getData(server, path, call);
-                            } else {
-                                call.failed(Replies.code(rc));
-                            }
-                        },
-                        null));
+        return read("reading " + path, loop, (server, call) -> {
+            PathUtils.validatePath(path); // Later, the exception would be thrown on ZooKeeper's thread.
+            barrier.await(server, code -> {
+                if (code == Code.OK) {
+                    getData(server, path, call);
+                } else {
+                    call.failed(code);
+                }
+            });
+        });
     }
 
     @Override

@@ -45,12 +45,18 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A new session counts once the server has caught up with the leader: what this process or another one has seen before is seen in it.
  *
+ * <p>A server that was restored from a backup drops the connection of a client that has seen a newer transaction, and
+ * never tells it that its session has expired. While the session is suspended, a second client therefore probes the
+ * servers. If they are behind what the session has seen, the probe's session replaces it.
+ *
  * <p><b>Threads.</b> Safe from any thread. The steps belong to a loop of the session's own; listeners run on theirs.
  */
 final class ZooKeeperSession {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperSession.class);
     private static final String ANSWER_BYTES_MAX = Integer.toString(64 << 20); // the children of one node at most
     private static final long NEXT_SERVER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long PROBE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long PROBE_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long FAREWELL_MILLIS = 1000;
     private static final Pattern LOGIN = Pattern.compile("[^:\\s]+:\\S+");
 
@@ -71,6 +77,7 @@ final class ZooKeeperSession {
     private final List<Client> asking = new ArrayList<>(); // for a new session; the loop only, as are those below
     private List<InetSocketAddress> addresses = List.of();
     private @Nullable Client holder; // of the session
+    private Loop.@Nullable Timer nextProbe;
 
     private record Listener(SessionListener told, Loop loop) {}
 
@@ -198,6 +205,7 @@ final class ZooKeeperSession {
         switch (state) {
             case SyncConnected -> {
                 if (client == holder) {
+                    dismiss();
                     use(client.zooKeeper);
                 } else {
                     catchUp(client);
@@ -206,6 +214,7 @@ final class ZooKeeperSession {
             case Disconnected -> {
                 if (client == holder) {
                     suspend();
+                    probeAfter(PROBE_DELAY_NANOS);
                 }
             }
             case Expired, AuthFailed -> {
@@ -231,6 +240,9 @@ final class ZooKeeperSession {
         }
         if (code == Code.OK) {
             refusal = null;
+            if (holder != null && !replaceHolder(holder, client)) {
+                return;
+            }
             asking.remove(client);
             dismiss();
             holder = client;
@@ -243,7 +255,49 @@ final class ZooKeeperSession {
         }
     }
 
+    private void probeAfter(long delayNanos) {
+        if (nextProbe == null && asking.isEmpty()) {
+            nextProbe = loop.schedule(delayNanos, this::probe);
+        }
+    }
+
+    private void probe() {
+        nextProbe = null;
+        if (closed || holder == null || live != null) {
+            return;
+        }
+        try {
+            asking.add(new Client(ServerAddresses.lookUp(uri.servers())));
+        } catch (IOException failure) {
+            LOG.warn("cannot open a second connection to ZooKeeper, retrying: {}", failure.getMessage());
+            probeAfter(PROBE_BACKOFF_NANOS);
+        }
+    }
+
+    /** Closes the suspended session if the servers are behind it, and otherwise the probe. */
+    private boolean replaceHolder(Client suspended, Client probe) {
+        long seen = suspended.zooKeeper.lastZxid();
+        long current = probe.zooKeeper.lastZxid();
+        // The probe's own session is a transaction that the suspended client cannot have seen.
+        if (current > seen) {
+            dismiss();
+            probeAfter(PROBE_BACKOFF_NANOS);
+            return false;
+        }
+        LOG.warn(
+                "ZooKeeper is at transaction 0x{}, but this client has seen 0x{}: it was restored from a backup or has"
+                        + " lost data; opening a new session",
+                Long.toHexString(current),
+                Long.toHexString(seen));
+        suspended.close(() -> {});
+        return true;
+    }
+
     private void dismiss() {
+        if (nextProbe != null) {
+            nextProbe.cancel();
+            nextProbe = null;
+        }
         asking.forEach(client -> client.close(() -> {}));
         asking.clear();
     }
@@ -257,7 +311,11 @@ final class ZooKeeperSession {
             holder = null;
             begin();
         } else if (asking.remove(client) && asking.isEmpty()) {
-            loop.schedule(NEXT_SERVER_NANOS, this::begin);
+            if (holder == null) {
+                loop.schedule(NEXT_SERVER_NANOS, this::begin);
+            } else {
+                probeAfter(PROBE_DELAY_NANOS);
+            }
         }
     }
 
@@ -327,16 +385,15 @@ final class ZooKeeperSession {
 
     /** One of ZooKeeper's clients: it asks for a session, keeps it, and is of no more use once that has expired. */
     private final class Client implements Watcher {
-        private final ZooKeeper zooKeeper;
+        private final ZxidClient zooKeeper;
 
         /** Fails when the process has no file descriptor left, or the credentials cannot be read. */
         Client(List<InetSocketAddress> servers) throws IOException {
             byte[] login = login(uri);
-            zooKeeper = new ZooKeeper(
+            zooKeeper = new ZxidClient(
                     uri.connectString(),
                     Math.toIntExact(wanted.toMillis()),
                     this,
-                    false, // a server that is cut off from the others is no use to us
                     new ServerAddresses(uri.servers(), servers),
                     config);
             if (login != null) {
