@@ -4,12 +4,10 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
-import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.proxy.owned.ProxyState;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.sim.SimFaults;
 import io.daybook.sim.SimNode;
@@ -38,7 +36,6 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +46,6 @@ final class ProxyStory {
     private static final int STEPS = 16;
     private static final Duration HEALED = Duration.ofMinutes(5);
     private static final Duration PAUSE = Duration.ofMillis(100);
-    private static final Duration PATIENCE = Duration.ofSeconds(7); // of a proxy that asks another
     private static final List<String> PROXIES = List.of("http://p0", "http://p1", "http://p2");
 
     private final SimWorld sim;
@@ -135,7 +131,7 @@ final class ProxyStory {
                     Limits limits = new Limits(
                             idle, random.flip() ? 0 : 5_000, random.flip() ? 0 : 10_000, random.flip() ? 0 : 4_000);
                     OwnedStreams other =
-                            proxies.put(proxy, new OwnedStreams(namespace, limits, proxy, new Wire(proxy), loop));
+                            proxies.put(proxy, new OwnedStreams(namespace, limits, proxy, links(proxy), loop));
                     if (other != null) { // two were starting
                         other.close();
                     }
@@ -188,6 +184,11 @@ final class ProxyStory {
         }
     }
 
+    private OtherProxies links(String caller) {
+        long life = kills(caller);
+        return new SimProxyLinks(sim, random, caller, proxies::get, () -> life == kills(caller));
+    }
+
     private long kills(String proxy) {
         return killed.getOrDefault(proxy, 0L);
     }
@@ -196,73 +197,6 @@ final class ProxyStory {
         OwnedStreams running = proxies.get(proxy);
         if (running != null) {
             step.accept(running);
-        }
-    }
-
-    /** What one proxy hears of the others: late, or nothing. */
-    private final class Wire implements OtherProxies {
-        private final String caller;
-        private final long life;
-
-        Wire(String caller) {
-            this.caller = caller;
-            this.life = kills(caller);
-        }
-
-        @Override
-        public CompletableFuture<Void> take(String address, String stream, boolean handed) {
-            return ask(address, proxy -> proxy.take(stream, handed));
-        }
-
-        @Override
-        public CompletableFuture<Void> give(String address, String stream, String to) {
-            return ask(address, proxy -> proxy.give(stream, to));
-        }
-
-        @Override
-        public CompletableFuture<ProxyState> state(String address) {
-            return ask(address, OwnedStreams::state);
-        }
-
-        @Override
-        public Appends appends(String address, Target stream, int hops) {
-            return new SimSession(sim, random, () -> proxies.get(address), stream, hops);
-        }
-
-        private <T> CompletableFuture<T> ask(String address, Function<OwnedStreams, CompletableFuture<T>> question) {
-            CompletableFuture<T> answer = new CompletableFuture<>();
-            sim.later(
-                    delay(),
-                    () -> with(
-                            address,
-                            proxy -> question.apply(proxy).whenComplete((result, failure) -> {
-                                if (random.below(20) > 0) {
-                                    sim.later(delay(), () -> {
-                                        if (failure == null) {
-                                            answer.complete(result);
-                                        } else {
-                                            answer.completeExceptionally(failure);
-                                        }
-                                    });
-                                }
-                            })));
-            hear(
-                    PATIENCE.toNanos(),
-                    () -> answer.completeExceptionally(new StreamException.Unavailable(
-                            Outcome.UNKNOWN, "%s hears nothing of %s".formatted(caller, address), null)));
-            return answer;
-        }
-
-        private void hear(long nanos, Runnable news) {
-            sim.later(nanos, () -> {
-                if (life == kills(caller)) {
-                    news.run();
-                }
-            });
-        }
-
-        private long delay() {
-            return random.magnitude(100_000, 50_000_000);
         }
     }
 
