@@ -1,5 +1,6 @@
 package io.daybook.ledger;
 
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import java.util.Map;
 import java.util.Objects;
@@ -62,6 +63,7 @@ public record LedgerOptions(
     }
 
     public LedgerOptions withLoop(@Nullable Loop next) {
-        return new LedgerOptions(replication, digestType, password, custom, explicitIds, deferredSync, next);
+        Loop shared = next == null ? null : IsolatedLoop.unwrap(next);
+        return new LedgerOptions(replication, digestType, password, custom, explicitIds, deferredSync, shared);
     }
 }

@@ -100,6 +100,15 @@ public interface LedgerWriter {
     /** Completes when the handle has ended: with null after a close or abandon, with the exception that ended it otherwise. */
     CompletableFuture<@Nullable LedgerException> ended();
 
+    /**
+     * Completes when the application should continue in a new ledger: a bookie of the ensemble has lost its data, and
+     * no other bookie can replace it. That bookie refuses further entries of this ledger but accepts those of a new
+     * one. Until this ledger is closed and repaired, its new entries have fewer copies than the write quorum.
+     */
+    default CompletableFuture<Void> rollAdvised() {
+        return new CompletableFuture<>();
+    }
+
     /** The latest decisions taken for this ledger, oldest first, one per line (R98): ensemble changes, refusals, the seal. */
     default CompletableFuture<String> decisions() {
         return CompletableFuture.completedFuture("");

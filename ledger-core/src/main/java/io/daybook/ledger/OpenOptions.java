@@ -1,5 +1,6 @@
 package io.daybook.ledger;
 
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,6 @@ public record OpenOptions(Password password, @Nullable Loop loop) {
     }
 
     public OpenOptions withLoop(@Nullable Loop next) {
-        return new OpenOptions(password, next);
+        return new OpenOptions(password, next == null ? null : IsolatedLoop.unwrap(next));
     }
 }

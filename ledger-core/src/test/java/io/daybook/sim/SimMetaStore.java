@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -104,7 +105,7 @@ public final class SimMetaStore implements MetaStore {
 
     @Override
     public Watch watch(String path, Runnable changed, Loop loop) {
-        Watcher watcher = new Watcher(path, changed, (SimLoop) loop);
+        Watcher watcher = new Watcher(path, changed, (SimLoop) IsolatedLoop.unwrap(loop));
         if (!closed && life.alive()) {
             watchers.add(watcher);
             service.place(path).watch(watcher);
@@ -119,7 +120,7 @@ public final class SimMetaStore implements MetaStore {
 
     @Override
     public Watch watchSession(SessionListener listener, Loop loop) {
-        SessionWatch watch = new SessionWatch(listener, (SimLoop) loop);
+        SessionWatch watch = new SessionWatch(listener, (SimLoop) IsolatedLoop.unwrap(loop));
         sessionWatches.add(watch);
         return watch;
     }
@@ -168,7 +169,8 @@ public final class SimMetaStore implements MetaStore {
 
     private <T> Promise<T> ask(String what, String path, boolean write, Loop loop, Supplier<T> action) {
         Promise<T> promise = loop.promise();
-        Request<T> request = new Request<>(what, path, write, (SimLoop) loop, promise, action, session);
+        Request<T> request =
+                new Request<>(what, path, write, (SimLoop) IsolatedLoop.unwrap(loop), promise, action, session);
         if (closed) {
             request.fail(Kind.REFUSED, "the metadata client is closed");
         } else if (life.alive()) {

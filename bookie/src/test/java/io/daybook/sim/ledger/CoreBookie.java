@@ -52,6 +52,7 @@ final class CoreBookie implements SimBookie {
     private MemoryEntryStore store = new MemoryEntryStore(0); // those of the present life
     private MemoryDurableLog log;
     private WriteGate gate = new WriteGate();
+    private Runnable retire = () -> {};
     private boolean readsFail;
     private String labels = "";
     private int incarnation = 1;
@@ -161,8 +162,10 @@ final class CoreBookie implements SimBookie {
                         control),
                 control,
                 (registered, failure) -> {
-                    if (failure != null) {
+                    if (registered == null) {
                         control.schedule(RETRY_NANOS, () -> register(address, control));
+                    } else {
+                        retire = () -> control.execute(() -> registered.readOnly(true));
                     }
                 });
     }
@@ -217,6 +220,12 @@ final class CoreBookie implements SimBookie {
     @Override
     public void readOnly(boolean on) {
         gate.readOnly(on);
+    }
+
+    /** Refuses new entries and registers as read-only until the next start, as a bookie does that is being drained. */
+    void retire() {
+        gate.readOnly(true);
+        retire.run();
     }
 
     @Override

@@ -252,6 +252,7 @@ public final class LedgerClients {
                 entryLimit,
                 placement,
                 new Registered(registry),
+                registry::members,
                 new Announced(registry),
                 new ReadMeters(metrics),
                 recoveryLimits);

@@ -1,6 +1,7 @@
 package io.daybook.ledger.read;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerException;
@@ -58,7 +59,8 @@ final class LacQuery {
      *
      * @param known the first answer above it will do, and if there is none the answer of one bookie; or {@link #ALL}
      */
-    static Promise<Long> ask(LedgerId ledger, LedgerMetadata record, long known, EntryDigest digest, ClientLoop home) {
+    static Promise<Long> ask(
+            LedgerId ledger, LedgerMetadata record, long known, EntryDigest digest, ClientLoop home, Loop loop) {
         LacQuery query = new LacQuery(ledger, record.replication(), known, digest, home);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value());
         List<BookieId> bookies = record.lastFragment().bookies();
@@ -71,7 +73,7 @@ final class LacQuery {
                                     request,
                                     Response.ReadLac.class,
                                     home.config().readTimeout()),
-                    home.loop(),
+                    loop,
                     (answer, failure) -> query.onAnswer(slot, bookies.get(slot), answer, failure));
         }
         return query.result;

@@ -2,6 +2,7 @@ package io.daybook.ledger.read;
 
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
@@ -17,6 +18,9 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.ClientPromise;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -38,6 +42,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     private final EntryDigest digest;
     private final TailWatch tail;
     private final ReplicaReader replicas;
+    private final Set<Promise<?>> pending = new LinkedHashSet<>(); // results that callers wait for
     private boolean handleClosed;
 
     private QuorumReader(
@@ -45,10 +50,12 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         this.ledger = ledger;
         this.decisions = decisions;
         this.home = home;
-        this.loop = home.loop();
+        IsolatedLoop isolated = new IsolatedLoop(home.loop());
+        this.loop = isolated;
         this.digest = EntryDigest.of(record.value().digestType(), password);
-        this.tail = new TailWatch(ledger, record, digest, home);
-        this.replicas = new ReplicaReader(ledger, digest, tail, home);
+        this.tail = new TailWatch(ledger, record, digest, home, loop);
+        this.replicas = new ReplicaReader(ledger, digest, tail, home, loop);
+        isolated.onFailure(this::onBroken);
     }
 
     /** A reader of the ledger whose record was read as {@code record}. On the home loop. */
@@ -72,7 +79,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     @Override
     public Loop loop() {
-        return loop;
+        return home.loop();
     }
 
     @Override
@@ -107,7 +114,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
             return;
         }
         long known = anyNews ? lastAddConfirmed() : LacQuery.ALL;
-        Futures.whenDone(LacQuery.ask(ledger, metadata(), known, digest, home), loop, (found, refused) -> {
+        Futures.whenDone(LacQuery.ask(ledger, metadata(), known, digest, home, loop), loop, (found, refused) -> {
             if (found == null) {
                 result.completeExceptionally(refused);
             } else {
@@ -187,6 +194,18 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         shut("the client was closed while ledger %s was being read".formatted(ledger));
     }
 
+    /** Closes this reader after an unexpected exception. Other ledgers on the loop are not affected. */
+    private void onBroken(RuntimeException bug) {
+        LOG.error("ledger={} the reader stops because of an internal error", ledger, bug);
+        LedgerException failure = new LedgerException.ProtocolBroken(
+                Outcome.NOT_APPLIED,
+                "the reader of ledger %s stopped because of an internal error: %s; open the ledger again"
+                        .formatted(ledger, bug.getMessage()),
+                bug);
+        List.copyOf(pending).forEach(result -> result.completeExceptionally(failure));
+        shut(String.valueOf(failure.getMessage()));
+    }
+
     private void shut(String why) {
         if (handleClosed) {
             return;
@@ -207,6 +226,8 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
                             Outcome.NOT_APPLIED,
                             "the reader of ledger %s is closed; open the ledger again".formatted(ledger)));
                 } else {
+                    pending.add(result);
+                    result.onComplete(value -> pending.remove(result), failure -> pending.remove(result));
                     result.begin(() -> call.accept(result));
                 }
             });

@@ -65,13 +65,13 @@ final class ReplicaReader {
 
     private long timerAtNanos;
 
-    ReplicaReader(LedgerId ledger, EntryDigest digest, TailWatch tail, ClientLoop home) {
+    ReplicaReader(LedgerId ledger, EntryDigest digest, TailWatch tail, ClientLoop home, Loop loop) {
         this.ledger = ledger;
         this.replication = tail.metadata().replication();
         this.digest = digest;
         this.tail = tail;
         this.home = home;
-        this.loop = home.loop();
+        this.loop = loop;
         this.replicas = home.replicas();
         this.stockBatches = replication.ensemble() == replication.writeQuorum()
                 && home.config().usesV2();

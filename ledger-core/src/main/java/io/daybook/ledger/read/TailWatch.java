@@ -96,16 +96,21 @@ final class TailWatch {
     private @Nullable LedgerException ended;
 
     /** The ledger whose record was read as {@code record}. */
-    TailWatch(LedgerId ledger, Versioned<LedgerMetadata> record, EntryDigest digest, ClientLoop home) {
+    TailWatch(LedgerId ledger, Versioned<LedgerMetadata> record, EntryDigest digest, ClientLoop home, Loop loop) {
         LedgerMetadata metadata = record.value();
         this.ledger = ledger;
         this.replication = metadata.replication();
         this.digest = digest;
         this.home = home;
-        this.loop = home.loop();
+        this.loop = loop;
         this.record = record;
-        this.lastAddConfirmed = metadata.closed() ? metadata.lastEntry() : -1;
+        this.lastAddConfirmed = metadata.closed() ? metadata.lastEntry() : confirmedBefore(metadata);
         this.turn = Math.floorMod((int) ledger.value(), replication.writeQuorum());
+    }
+
+    /** Every entry before the last fragment is confirmed (I14), although the bookies of that fragment may not know. */
+    private static long confirmedBefore(LedgerMetadata open) {
+        return open.lastFragment().firstEntry() - 1;
     }
 
     // ---- what is known of the end
@@ -232,6 +237,8 @@ final class TailWatch {
             // final (R60)
             lastAddConfirmed = found.value().lastEntry();
             unwatch();
+        } else {
+            confirmed(confirmedBefore(found.value()));
         }
         satisfy(null);
         if (moved && !waiters.isEmpty()) {

@@ -7,6 +7,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.placement.Candidates;
 import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.placement.PlacementPolicy;
@@ -40,6 +41,7 @@ public final class ClientLoop {
     private final EntryLimit entryLimit;
     private final PlacementPolicy placement;
     private final Supplier<Candidates> registered;
+    private final Supplier<Membership> membership;
     private final BiPredicate<BookieId, String> features;
     private final RecoveryLimits recoveryLimits;
     private final ReadMeters meters;
@@ -63,6 +65,7 @@ public final class ClientLoop {
             EntryLimit entryLimit,
             PlacementPolicy placement,
             Supplier<Candidates> registered,
+            Supplier<Membership> membership,
             BiPredicate<BookieId, String> features,
             ReadMeters meters,
             RecoveryLimits recoveryLimits) {
@@ -74,6 +77,7 @@ public final class ClientLoop {
         this.entryLimit = entryLimit;
         this.placement = placement;
         this.registered = registered;
+        this.membership = membership;
         this.features = features;
         this.meters = meters;
         this.metrics = new ClientMetrics(meters.metrics());
@@ -156,6 +160,11 @@ public final class ClientLoop {
 
     public Candidates candidates() {
         return registered.get();
+    }
+
+    /** The registered bookies, with the properties that they publish. */
+    public Membership membership() {
+        return membership.get();
     }
 
     /** Whether {@code bookie} promises that its fence is on disk before it says no (R24); stock ones do not. */

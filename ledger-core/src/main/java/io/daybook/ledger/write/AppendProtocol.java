@@ -259,12 +259,44 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** {@code bookie} has not been registered for long; while nothing is in flight, that counts as a failure (R46e). */
+    /**
+     * {@code bookie} has been unregistered for a long time. While nothing is in flight that counts as a failure (R46e),
+     * unless the failure would end the writer: the bookie may be back before the next append.
+     */
     void onMemberGone(BookieId bookie) {
         int slot = ensemble.members().indexOf(bookie);
-        if (slot >= 0 && idle() && mode != Mode.DEAD) {
+        if (slot >= 0
+                && idle()
+                && mode != Mode.DEAD
+                && (ensemble.keepsAckQuorum(change.failed() | 1L << slot) || canReplace(slot))) {
             onSlotFailed(slot, "is not registered any more");
         }
+    }
+
+    /** {@code bookie} would refuse the next add. Replaces it now if another bookie is available (R46g). */
+    void onMemberRefusing(BookieId bookie, String why) {
+        int slot = ensemble.members().indexOf(bookie);
+        if (slot >= 0 && mode == Mode.RUN && accepts() && canReplace(slot) && change.fail(slot, why)) {
+            trace.note("slot %s: %s %s", slot, bookie, why);
+            maybeChange();
+        }
+    }
+
+    /** Starts a new fragment on the same bookies, so that repair may copy the entries confirmed so far (R46g, R70). */
+    void sealFragment() {
+        if (mode == Mode.RUN && accepts() && changes < changesMax && !lastFragmentEmpty()) {
+            mode = Mode.CHANGING;
+            propose(List.copyOf(ensemble.members()));
+        }
+    }
+
+    /** Whether no entry of the last fragment has been confirmed. */
+    boolean lastFragmentEmpty() {
+        return lastAddConfirmed < record.lastFragmentFrom();
+    }
+
+    private boolean canReplace(int slot) {
+        return effects.pick(ensemble.members(), List.of(slot)).complete();
     }
 
     /** The conditional write asked for by {@link AppendEffects#compareAndSet} happened; {@code newVersion} is its version. */

@@ -212,6 +212,11 @@ final class ExplicitIdWriter implements LedgerWriter {
     }
 
     @Override
+    public CompletableFuture<Void> rollAdvised() {
+        return writer.rollAdvised();
+    }
+
+    @Override
     public CompletableFuture<String> decisions() {
         return writer.decisions();
     }

@@ -2,81 +2,159 @@ package io.daybook.ledger.write;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.BookieServiceInfo;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.metadata.RegisteredBookie;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
- * Notices a bookie of an ensemble that leaves the register and does not come back: half the grace of automatic recovery later it counts as gone (R46e). Of one
- * that has failed, notices that it comes back. Belongs to one loop.
+ * Watches the registrations of a ledger's ensemble, so that a writer reacts to them without waiting for an append to
+ * fail (R46e, R46g). It reports a member that stays unregistered, is read-only, or has lost data, and repeats the
+ * report while that lasts. It also detects that a failed member has restarted.
+ *
+ * <p>Thread safety: belongs to the writer's loop.
  */
 final class MemberWatch {
-    private static final Duration GRACE = Duration.ofSeconds(15);
+    /** Half the time that automatic recovery gives a writer to replace a lost bookie. */
+    private static final Duration ABSENCE_GRACE = Duration.ofSeconds(15);
+
+    private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
+
+    /** Receives the reports, on the loop. */
+    interface Listener {
+        /** The member has been unregistered for the grace period. */
+        void onMemberGone(BookieId member);
+
+        /** The member is read-only, for example because it is being drained. */
+        void onMemberReadOnly(BookieId member);
+
+        /** The member has lost data since the last fragment began, and refuses further adds to this ledger. */
+        void onMemberLostData(BookieId member);
+    }
 
     private final Loop loop;
     private final AppendProtocol<?> protocol;
-    private final Predicate<BookieId> registered;
-    private final Consumer<BookieId> gone;
-    private final Set<BookieId> away = new TreeSet<>(); // failed members that were seen off the register
-    private boolean waiting;
+    private final Supplier<Membership> membership;
+    private final Listener listener;
 
-    /**
-     * @param registered whether a bookie is registered now
-     * @param gone told of a member that is missing at the end of the grace
-     */
-    MemberWatch(Loop loop, AppendProtocol<?> protocol, Predicate<BookieId> registered, Consumer<BookieId> gone) {
+    /** Failed members that were seen unregistered. */
+    private final Set<BookieId> away = new TreeSet<>();
+
+    /** The incarnation of each member when the last fragment began. */
+    private final Map<BookieId, String> incarnations = new TreeMap<>();
+
+    private boolean graceRunning;
+    private boolean reportScheduled;
+
+    MemberWatch(Loop loop, AppendProtocol<?> protocol, Supplier<Membership> membership, Listener listener) {
         this.loop = loop;
         this.protocol = protocol;
-        this.registered = registered;
-        this.gone = gone;
+        this.membership = membership;
+        this.listener = listener;
     }
 
-    /** The register has changed. */
-    void look() {
-        noteAway();
-        if (waiting || missing() == null) {
+    /** Checks the ensemble against the bookie registry. Call it when either has changed. */
+    void check() {
+        if (protocol.mode() == AppendProtocol.Mode.DEAD) {
             return;
         }
-        waiting = true;
-        loop.schedule(GRACE.toNanos(), () -> {
-            waiting = false;
-            BookieId still = missing();
-            if (still != null) {
-                gone.accept(still);
-                look(); // busy now, or another one missing
-            }
-        });
-    }
-
-    private void noteAway() {
-        for (int slot = 0; slot < protocol.ensemble().size(); slot++) {
-            BookieId member = protocol.ensemble().member(slot);
-            if (protocol.failed(slot) && !registered.test(member)) {
+        for (BookieId member : members()) {
+            RegisteredBookie registered = membership.get().find(member);
+            if (registered != null) {
+                incarnations.putIfAbsent(member, incarnation(registered));
+            } else if (hasFailed(member)) {
                 away.add(member);
             }
         }
+        awaitMissing();
+        scheduleReport(REPORT_DELAY);
     }
 
-    /** Whether {@code bookie}, a failed member, has left the register since it failed and is in it again: it has started anew. True once. */
+    /**
+     * Takes the current incarnations as the baseline, because no entry of the last fragment predates them.
+     *
+     * @return whether the ensemble still has a member that lost data
+     */
+    boolean resetIncarnations() {
+        boolean keepsLostMember = members().stream().anyMatch(this::lostData);
+        incarnations.keySet().removeIf(member -> !members().contains(member) || lostData(member));
+        check();
+        return keepsLostMember;
+    }
+
+    /** Whether a failed member has left the registry since it failed and is registered again. True only once. */
     boolean returned(BookieId bookie) {
-        if (!registered.test(bookie)) {
+        if (membership.get().find(bookie) == null) {
             away.add(bookie);
             return false;
         }
         return away.remove(bookie);
     }
 
-    private @Nullable BookieId missing() {
-        boolean over = protocol.mode() == AppendProtocol.Mode.DEAD;
-        for (int slot = 0; slot < protocol.ensemble().size() && !over; slot++) {
-            BookieId member = protocol.ensemble().member(slot);
-            if (!protocol.failed(slot) && !registered.test(member)) {
-                return member;
-            }
+    private void awaitMissing() {
+        if (graceRunning || members().stream().noneMatch(this::isMissing)) {
+            return;
         }
-        return null;
+        graceRunning = true;
+        loop.schedule(ABSENCE_GRACE.toNanos(), () -> {
+            graceRunning = false;
+            members().stream().filter(this::isMissing).findFirst().ifPresent(listener::onMemberGone);
+            check();
+        });
+    }
+
+    private void scheduleReport(Duration delay) {
+        if (reportScheduled || members().stream().noneMatch(member -> lostData(member) || isReadOnly(member))) {
+            return;
+        }
+        reportScheduled = true;
+        loop.schedule(delay.toNanos(), () -> {
+            for (BookieId member : members()) {
+                if (lostData(member)) {
+                    listener.onMemberLostData(member);
+                } else if (isReadOnly(member)) {
+                    listener.onMemberReadOnly(member);
+                }
+            }
+            reportScheduled = false;
+            scheduleReport(REPORT_INTERVAL);
+        });
+    }
+
+    /** The current ensemble, which is empty once the writer has ended. */
+    private List<BookieId> members() {
+        return protocol.mode() == AppendProtocol.Mode.DEAD
+                ? List.of()
+                : List.copyOf(protocol.ensemble().members());
+    }
+
+    /** The protocol keeps looking for a replacement of a failed member by itself. */
+    private boolean hasFailed(BookieId member) {
+        return protocol.failed(protocol.ensemble().members().indexOf(member));
+    }
+
+    private boolean isMissing(BookieId member) {
+        return membership.get().find(member) == null && !hasFailed(member);
+    }
+
+    private boolean isReadOnly(BookieId member) {
+        return membership.get().readOnly().containsKey(member) && !hasFailed(member);
+    }
+
+    private boolean lostData(BookieId member) {
+        RegisteredBookie registered = membership.get().find(member);
+        String before = incarnations.get(member);
+        return registered != null && before != null && !before.equals(incarnation(registered));
+    }
+
+    private static String incarnation(RegisteredBookie bookie) {
+        return bookie.properties().getOrDefault(BookieServiceInfo.INCARNATION, "");
     }
 }

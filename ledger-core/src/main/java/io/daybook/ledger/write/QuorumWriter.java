@@ -3,6 +3,7 @@ package io.daybook.ledger.write;
 import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.HandOver;
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
@@ -63,6 +64,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private final HandOver<Handed> handOver; // any thread to the loop
     private final AddBatcher batcher; // this and below: loop only
     private final AddBatcher.@Nullable ToBookie[] batches; // by slot; the bookie there may have changed
+    private final LacBroadcast toBookies;
     private final LacAnnouncer announcer;
     private final HintRecorder hints;
     private final RecordChanges record;
@@ -70,6 +72,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private final DecisionTrace trace;
     private final Promise<LedgerMetadata> closed;
     private final Promise<@Nullable LedgerException> ended;
+    private final Promise<Void> rollAdvised;
 
     private volatile LedgerMetadata metadata;
     private volatile boolean full; // until there is room for a while again
@@ -80,7 +83,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         LedgerMetadata record = made.record().value();
         this.ledger = made.id();
         this.home = home;
-        this.loop = home.loop();
+        IsolatedLoop isolated = new IsolatedLoop(home.loop());
+        this.loop = isolated;
         this.masterKey = LedgerKeys.masterKey(record.password());
         this.addTimeout = home.config().addTimeout();
         this.digest = EntryDigest.of(record.digestType(), record.password());
@@ -100,18 +104,16 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                 trace);
         this.hangUps = new HangUps(
                 ledger, protocol, home.entryLimit(), step -> loop.schedule(HangUps.PAUSE.toNanos(), () -> event(step)));
-        var toBookies = new LacBroadcast(ledger, protocol, digest, masterKey, home);
+        this.toBookies = new LacBroadcast(ledger, protocol, digest, masterKey, home);
         this.announcer = new LacAnnouncer(loop, home.lacPace(), toBookies::send);
         this.hints = new HintRecorder(ledger, home.metadata().hints(), loop, home::closed);
         this.record = new RecordChanges(ledger, protocol, home, this::event);
-        this.members = new MemberWatch(
-                loop,
-                protocol,
-                member -> home.candidates().registered(member),
-                gone -> event(() -> onMemberGone(gone)));
+        this.members = new MemberWatch(loop, protocol, home::membership, new MemberEvents());
         this.closed = ClientPromise.of(loop);
         this.ended = ClientPromise.of(loop);
+        this.rollAdvised = new Promise<>(loop);
         this.handOver = new HandOver<>(loop);
+        isolated.onFailure(this::onBroken);
     }
 
     /** The one writer of a ledger that was just made. On the home loop. */
@@ -119,6 +121,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         QuorumWriter writer =
                 options.deferredSync() ? new DeferredSyncWriter(made, home) : new QuorumWriter(made, home);
         home.opened(writer);
+        writer.members.check();
         return options.explicitIds() ? new ExplicitIdWriter(writer, home.config()) : writer;
     }
 
@@ -134,7 +137,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public Loop loop() {
-        return loop;
+        return home.loop();
     }
 
     // ---- appending
@@ -422,7 +425,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     /** The set of registered bookies changed. */
     @Override
     public void onMembership() {
-        members.look();
+        members.check();
         event(protocol::onBookiesBack);
     }
 
@@ -479,6 +482,22 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         hints.record(protocol.repairHints()); // of the fragment that is sealed now
         Fragment last = next.lastFragment();
         LOG.info("ledger={} goes on from entry {} on {}", ledger, last.firstEntry(), last.bookies());
+        if (idle() && protocol.lastAddConfirmed() >= 0) {
+            // Readers ask the bookies of the last fragment, and no entry is about to tell the new ones.
+            toBookies.send(protocol.lastAddConfirmed());
+        }
+        resetIncarnations();
+    }
+
+    private void resetIncarnations() {
+        if (members.resetIncarnations()) {
+            wake(() -> rollAdvised.complete(null));
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> rollAdvised() {
+        return rollAdvised.copy();
     }
 
     // ---- the end
@@ -585,6 +604,31 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             return true;
         } catch (RejectedExecutionException loopClosed) {
             return false; // said by the caller
+        }
+    }
+
+    /** Turns the reports of {@link MemberWatch} into events of the protocol. */
+    private final class MemberEvents implements MemberWatch.Listener {
+        @Override
+        public void onMemberGone(BookieId member) {
+            event(() -> QuorumWriter.this.onMemberGone(member));
+        }
+
+        @Override
+        public void onMemberReadOnly(BookieId member) {
+            event(() -> protocol.onMemberRefusing(member, "is read-only"));
+        }
+
+        @Override
+        public void onMemberLostData(BookieId member) {
+            event(() -> {
+                protocol.onMemberRefusing(member, "has lost data");
+                // Has no effect if the member is being replaced, which seals the fragment too.
+                protocol.sealFragment();
+                if (protocol.mode() == AppendProtocol.Mode.RUN && protocol.lastFragmentEmpty()) {
+                    resetIncarnations();
+                }
+            });
         }
     }
 

@@ -69,6 +69,7 @@ public final class WriterDoor {
                 new EntryLimit(ClientConfig.DEFAULT, () -> Membership.UNKNOWN),
                 new RandomPlacement(new SecureEntropy()),
                 () -> new Candidates(bookies, List.of()),
+                () -> Membership.UNKNOWN,
                 (bookie, feature) -> true,
                 new ReadMeters(new Metrics()),
                 RecoveryLimits.DEFAULT);

@@ -162,6 +162,11 @@ public final class WriterSituation implements StateMachine.Driven {
             s.h.spare("b5");
             s.writer.onMemberGone(id("b2"));
         });
+        m.event("member read-only", "onMemberRefusing", s -> {
+            s.h.spare("b5");
+            s.writer.onMemberRefusing(id("b2"), "is read-only");
+        });
+        m.event("fragment sealed", "sealFragment()", s -> s.writer.sealFragment());
         m.event("copies given up", "giveUpCopies()", s -> s.writer.giveUpCopies());
     }
 

@@ -33,6 +33,7 @@ final class SimLedger {
     LedgerState state = LedgerState.OPEN;
     private long confirmed = -1; // as far as the writer said
     private boolean deleted;
+    boolean throwsOnRead;
 
     SimLedger(ServiceCalls calls, AtomicInteger openReaders, LedgerId id, LedgerOptions options) {
         this.calls = calls;
@@ -169,6 +170,9 @@ final class SimLedger {
 
         @Override
         public CompletableFuture<LedgerEntries> readBatch(long first, int countMax, long bytesMax) {
+            if (throwsOnRead) {
+                throw new IllegalStateException("a bug in the read path");
+            }
             if (first > confirmed) {
                 return read(first, first);
             }

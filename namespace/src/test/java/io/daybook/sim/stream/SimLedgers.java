@@ -87,6 +87,21 @@ final class SimLedgers {
         handles.keySet().forEach(ledger -> breakHandle(ledger, arrived));
     }
 
+    /** The next append to {@code ledger} is acknowledged with a wrong entry id, which breaks an invariant. */
+    void skipEntryId(long ledger) {
+        handles.get(ledger).pushed++;
+    }
+
+    /** Reading {@code ledger} throws an unexpected exception. */
+    void throwOnRead(long ledger) {
+        ledgers.get(ledger).throwsOnRead = true;
+    }
+
+    /** The writer of {@code ledger} advises to continue in a new ledger. */
+    void adviseRoll(long ledger) {
+        handles.get(ledger).rollAdvised.complete(null);
+    }
+
     /** Each append breaks its handle with this likelihood. */
     void appendFailurePerMille(int n) {
         appendFailurePerMille = n;
@@ -293,6 +308,7 @@ final class SimLedgers {
         private final ArrayDeque<Sent> answered = new ArrayDeque<>();
         private final ArrayDeque<Sent> held = new ArrayDeque<>();
         private final CompletableFuture<@Nullable LedgerException> ended = new CompletableFuture<>();
+        private final CompletableFuture<Void> rollAdvised = new CompletableFuture<>();
         private long pushed = -1;
         private long confirmed = -1;
         private long length;
@@ -525,6 +541,11 @@ final class SimLedgers {
         @Override
         public CompletableFuture<@Nullable LedgerException> ended() {
             return ended;
+        }
+
+        @Override
+        public CompletableFuture<Void> rollAdvised() {
+            return rollAdvised;
         }
     }
 

@@ -1,6 +1,7 @@
 package io.daybook.sim.stream;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
 import io.daybook.sim.SimFaults;
@@ -227,13 +228,27 @@ final class StreamStory {
     private void open(String process, Namespace namespace) {
         WriterOptions options =
                 random.below(4) == 0 ? WriterOptions.waiting(Duration.ofSeconds(20)) : WriterOptions.takingOver();
-        called(process, namespace.openWriter("s", options).thenAccept(writer -> {
+        CompletableFuture<StreamWriter> opening = namespace.openWriter("s", options);
+        opening.whenComplete((writer, failure) -> failOnBug(failure));
+        called(process, opening.thenAccept(writer -> {
+            writer.closed().whenComplete((closed, failure) -> failOnBug(failure));
             StreamWriter before = writers.put(process, writer);
             if (before != null) {
                 before.abort();
             }
             resolve(writer);
         }));
+    }
+
+    /** A bug ends only its writer and never reaches the loop, where the simulator would see it. */
+    private void failOnBug(@Nullable Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (String.valueOf(cause.getMessage()).contains("internal error")
+                    || cause instanceof BrokenInvariantException) {
+                sim.fail("a writer met an internal error", cause);
+                return;
+            }
+        }
     }
 
     // ---- appends

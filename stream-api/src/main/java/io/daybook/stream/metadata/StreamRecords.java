@@ -132,7 +132,18 @@ public final class StreamRecords {
         }
 
         private void write(Mutation wish, Versioned<StreamMetadata> found) {
-            StreamMetadata next = wish.apply(found.value());
+            StreamMetadata next;
+            try {
+                next = wish.apply(found.value());
+            } catch (RuntimeException broken) {
+                // For example, the metadata was restored from a backup and the change does not fit it.
+                seen = null;
+                answer.completeExceptionally(new StreamException.Corrupt(
+                        "cannot apply %s to the metadata of stream %s: %s"
+                                .formatted(wish.name(), found.value().name(), broken.getMessage()),
+                        broken));
+                return;
+            }
             seen = null; // until the outcome is known
             Futures.whenDone(store.replace(next, found.version(), loop), loop, (written, failed) -> {
                 if (written != null) {

@@ -1,6 +1,7 @@
 package io.daybook.stream.reader;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
@@ -61,8 +62,9 @@ public final class StreamReaders {
 
     /** The record and the committed tail, which counts every append that a writer of this process has answered. */
     public Promise<Tail> tail(StreamId stream) {
-        Loop loop = loops.of(stream.value());
+        IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<Tail> found = loop.promise();
+        loop.onFailure(bug -> found.completeExceptionally(internalError(stream, bug)));
         loop.execute(() -> Futures.whenDone(
                 ask(stream, new StreamRecords(store, stream, loop), loop),
                 loop,
@@ -86,8 +88,9 @@ public final class StreamReaders {
      */
     public Promise<StreamReader> open(StreamId stream, StartPosition start, ReaderOptions options) {
         Objects.requireNonNull(start.kind(), "a start position needs a kind");
-        Loop loop = loops.of(stream.value());
+        IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<StreamReader> opened = loop.promise();
+        loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
         StreamRecords records = new StreamRecords(store, stream, loop);
         loop.execute(() ->
@@ -106,7 +109,12 @@ public final class StreamReaders {
                             place.record(),
                             ledgers,
                             loop,
-                            metrics.of(loop));
+                            metrics.of(loops.of(stream.value())));
+                    loop.onFailure(bug -> {
+                        StreamException why = internalError(stream, bug);
+                        reader.onBroken(why);
+                        opened.completeExceptionally(why);
+                    });
                     reader.start();
                     if (!opened.complete(reader)) {
                         reader.close(); // nobody would ever do it
@@ -118,14 +126,21 @@ public final class StreamReaders {
     /** The offset that {@code start} means now, be it gone or not. Fails as {@link #open} does. */
     public Promise<Long> resolve(StreamId stream, StartPosition start) {
         Objects.requireNonNull(start.kind(), "a start position needs a kind");
-        Loop loop = loops.of(stream.value());
+        IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<Long> resolved = loop.promise();
+        loop.onFailure(bug -> resolved.completeExceptionally(internalError(stream, bug)));
         StreamRecords records = new StreamRecords(store, stream, loop);
         loop.execute(() -> Futures.whenDone(
                 place(stream, start, true, records, loop),
                 loop,
                 (place, failure) -> complete(resolved, place == null ? null : place.offset(), failure)));
         return resolved;
+    }
+
+    /** Translates an unexpected exception. It is permanent, because the same data would cause it again. */
+    private static StreamException internalError(StreamId stream, RuntimeException bug) {
+        return new StreamException.Corrupt(
+                "stream %s cannot be read because of an internal error: %s".formatted(stream, bug), bug);
     }
 
     /** An offset, and the record that was read to find it. */

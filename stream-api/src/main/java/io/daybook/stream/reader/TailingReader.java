@@ -153,7 +153,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     @Override
     public void close() {
         try {
-            loop.run(this::end);
+            loop.run(() -> end(closedFailure()));
         } catch (RejectedExecutionException loopEnded) {
             LOG.debug("stream={} the loop {} has ended before its reader", stream, loop.name());
         }
@@ -218,10 +218,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         } else if (failed != null) {
             waiting = null;
             request.fail(failed);
-            if (!closed
-                    && !(failed instanceof StreamException.Corrupt)
-                    && !(failed instanceof StreamException.Unsupported)
-                    && !(failed instanceof StreamException.Deleted)) {
+            if (!closed && !isPermanent(failed)) {
                 failure = null;
                 advance();
             }
@@ -229,11 +226,27 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         readAhead.fill();
     }
 
+    private static boolean isPermanent(StreamException failure) {
+        return failure instanceof StreamException.Corrupt
+                || failure instanceof StreamException.Unsupported
+                || failure instanceof StreamException.Deleted;
+    }
+
     private PositionToken place() {
         return new PositionToken(stream, readAhead.offset(), readAhead.segment(), 0);
     }
 
-    private void end() {
+    /** Closes this reader after an unexpected exception; every read then fails with {@code why}. */
+    void onBroken(StreamException why) {
+        PendingRead request = waiting;
+        waiting = null;
+        end(why);
+        if (request != null) {
+            request.fail(why);
+        }
+    }
+
+    private void end(StreamException why) {
         if (closed) {
             return;
         }
@@ -246,7 +259,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         if (stallTimer != null) {
             stallTimer.cancel();
         }
-        failure = closedFailure();
+        failure = why;
         deliver();
     }
 
@@ -449,7 +462,10 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     public void onUnread(@Nullable Throwable unread) {
         if (unread instanceof StreamException.Deleted deleted) {
             fail(deleted);
-        } else if (reading == null) {
+        } else if (reading == null
+                || (unread instanceof StreamException refused && isPermanent(refused) && !reading.ended())) {
+            // Only the metadata can tell that the stream continues elsewhere, so a reader at the tail would wait
+            // forever.
             recover(unread);
         }
     }

@@ -353,7 +353,26 @@ final class BatchingWriter implements StreamWriter {
         pump();
     }
 
+    /** Ends this writer after an unexpected exception on its loop. */
+    void onBroken(RuntimeException bug) {
+        chain.onBroken(bug);
+    }
+
     private void accept(AppendRequest request, @Nullable Function<Outcome, StreamException> why) {
+        try {
+            place(request, why);
+        } catch (RuntimeException bug) {
+            // The request may be in neither the queue nor a batch, where ending the writer would find it.
+            onBroken(bug);
+            request.completeExceptionally(endFailure(Outcome.NOT_APPLIED));
+        }
+    }
+
+    private StreamException endFailure(Outcome outcome) {
+        return Objects.requireNonNull(refusal, "the writer has not ended").apply(outcome);
+    }
+
+    private void place(AppendRequest request, @Nullable Function<Outcome, StreamException> why) {
         if (request.refusal == null) {
             request.refusal = why != null ? why.apply(Outcome.NOT_APPLIED) : violated(request);
         }
@@ -502,7 +521,14 @@ final class BatchingWriter implements StreamWriter {
                 return;
             }
             lingered = false;
-            chain.send(batch);
+            try {
+                chain.send(batch);
+            } catch (RuntimeException bug) {
+                onBroken(bug);
+                if (!batch.answered()) { // it had not reached the segment
+                    batch.fail(this::endFailure, Outcome.NOT_APPLIED);
+                }
+            }
             queue.release(batch.requestBytes());
         }
         flushing = false;

@@ -2,24 +2,44 @@ package io.daybook.stream.writer;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.StreamRecords;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this owner may still tell callers that their records are stored. Ledgers are deleted at least two leases after their owner was replaced, and bookies forget fences with them; an owner that slept
- * through all of that must not believe their answers. So it believes them only within a lease of the moment in which it last asked for the stream's record and found itself there. Belongs to
- * the stream's loop.
+ * Decides whether the owner of a stream may still acknowledge appends.
+ *
+ * <p>Ledgers are deleted at least two leases after their owner was replaced, and bookies forget their fences with them.
+ * An owner that was paused for that long must not trust the responses of bookies. It therefore acknowledges appends
+ * only within one lease of the start of a metadata read that confirmed its ownership.
+ *
+ * <p>While the metadata store is unavailable, an expired lease delays acknowledgements. If the metadata is available
+ * but cannot be read, waiting does not help, and the lease ends permanently.
+ *
+ * <p>Thread safety: belongs to the stream's loop.
  */
 final class OwnerLease {
-    private static final int QUESTIONS = 4; // within a lease, so that the store may be away for most of one
-    // After a question without an answer
-    private static final long PAUSE_NANOS = 1_000_000_000;
+    /** Renewals per lease, so that the metadata store may be unavailable for most of a lease. */
+    private static final int RENEWALS = 4;
+
+    private static final long RETRY_BACKOFF_NANOS = 1_000_000_000;
+
+    /** Receives the results of renewals, on the loop. */
+    interface Listener {
+        /** The metadata still names this owner. */
+        void onRenewed();
+
+        /** The stream has another owner or was deleted. This is the last call. */
+        void onRefused(StreamException refusal);
+
+        /** The lease has expired, and the metadata is damaged, too new or inaccessible. This is the last call. */
+        void onUnreadable(Throwable failure);
+    }
 
     private final OwnerMutations mutations;
     private final StreamRecords records;
@@ -27,11 +47,11 @@ final class OwnerLease {
     private final long leaseNanos;
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(0);
 
-    private long askedNanos; // the question whose answer named us
+    private long askedNanos; // start of the last read that confirmed the ownership
     private Loop.@Nullable Timer timer;
     private boolean ended;
 
-    /** @param claimedNanos a moment before the stream was claimed */
+    /** @param claimedNanos a time before the stream was claimed */
     OwnerLease(OwnerMutations mutations, StreamRecords records, Loop loop, Duration lease, long claimedNanos) {
         this.mutations = mutations;
         this.records = records;
@@ -40,13 +60,13 @@ final class OwnerLease {
         this.askedNanos = claimedNanos;
     }
 
-    /** Asks again and again; {@code lost} is told once what the record says when it names us no more. */
-    void start(Consumer<StreamException> lost) {
-        askIn(askedNanos + leaseNanos / QUESTIONS - loop.clock().nanos(), lost);
+    /** Renews the lease periodically until it ends. */
+    void start(Listener listener) {
+        renewIn(askedNanos + leaseNanos / RENEWALS - loop.clock().nanos(), listener);
     }
 
-    private void askIn(long nanos, Consumer<StreamException> lost) {
-        timer = loop.schedule(Math.max(0, nanos), () -> ask(lost));
+    private void renewIn(long nanos, Listener listener) {
+        timer = loop.schedule(Math.max(0, nanos), () -> renew(listener));
     }
 
     boolean holds() {
@@ -58,9 +78,9 @@ final class OwnerLease {
         waiting.add(then);
     }
 
-    private void ask(Consumer<StreamException> lost) {
+    private void renew(Listener listener) {
         long asked = loop.clock().nanos();
-        Deadline deadline = Deadline.after(loop.clock(), Duration.ofNanos(leaseNanos / QUESTIONS));
+        Deadline deadline = Deadline.after(loop.clock(), Duration.ofNanos(leaseNanos / RENEWALS));
         Futures.whenDone(records.read(deadline), loop, (record, failure) -> {
             if (ended) {
                 return;
@@ -69,19 +89,24 @@ final class OwnerLease {
                     ? mutations.ownerRefusal(record)
                     : failure instanceof StreamException.Deleted deleted ? deleted : null;
             if (refusal != null) {
-                lost.accept(refusal);
-                return;
+                listener.onRefused(refusal);
+            } else if (failure == null) {
+                askedNanos = asked;
+                start(listener);
+                while (holds() && !waiting.isEmpty()) {
+                    waiting.remove().run();
+                }
+                listener.onRenewed();
+            } else if (holds() || isOutage(failure)) {
+                renewIn(Math.min(RETRY_BACKOFF_NANOS, leaseNanos / RENEWALS), listener);
+            } else {
+                listener.onUnreadable(failure);
             }
-            if (record == null) {
-                askIn(Math.min(PAUSE_NANOS, leaseNanos / QUESTIONS), lost);
-                return;
-            }
-            askedNanos = asked;
-            while (holds() && !waiting.isEmpty()) {
-                waiting.remove().run();
-            }
-            start(lost);
         });
+    }
+
+    private static boolean isOutage(Throwable failure) {
+        return failure.getCause() instanceof MetaException cause && cause.kind() != MetaException.Kind.REFUSED;
     }
 
     void end() {

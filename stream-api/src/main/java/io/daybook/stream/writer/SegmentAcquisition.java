@@ -44,6 +44,7 @@ final class SegmentAcquisition {
     private Deadline deadline; // of one attempt
     private @Nullable Wait current;
     private @Nullable StreamOwner self; // as last claimed
+    private @Nullable OwnerMutations lastClaim;
 
     /** @param caller fails when nobody wants the stream any more */
     SegmentAcquisition(
@@ -129,6 +130,7 @@ final class SegmentAcquisition {
                 record.epoch() + 1,
                 settings.fencedDeleteDelay().toMillis(),
                 settings.readGrace().toMillis());
+        lastClaim = mutations;
         deadline = Deadline.after(loop.clock(), settings.recoveryTimeout());
         // while the claim is written: a stream that was given back changes no more until somebody has it
         Promise<SegmentRecovery.Tail> ahead =
@@ -162,11 +164,25 @@ final class SegmentAcquisition {
         return ended;
     }
 
-    /** As {@link #fail}, where the record may name us already: others may try when storage answers again. */
-    private void failOwned(@Nullable Throwable failure, OwnerMutations mutations) {
-        if (failure instanceof StreamException.Unavailable) {
-            StreamRecordUpdates.giveBack(records, mutations, loop);
+    /** Stops after an unexpected exception, releases the stream if it was claimed, and returns the caller's failure. */
+    StreamException abort(RuntimeException bug) {
+        StreamException failure = new StreamException.Unavailable(
+                Outcome.NOT_APPLIED,
+                "the stream could not be acquired because of an internal error: " + bug.getMessage(),
+                bug);
+        OwnerMutations mutations = lastClaim;
+        if (mutations == null) {
+            fail(failure);
+        } else {
+            failOwned(failure, mutations);
         }
+        return failure;
+    }
+
+    /** Fails after a claim. Releases the stream, so that its metadata does not name a process that is not writing. */
+    private void failOwned(@Nullable Throwable failure, OwnerMutations mutations) {
+        lastClaim = null;
+        StreamRecordUpdates.giveBack(records, mutations, loop);
         fail(failure);
     }
 
@@ -289,7 +305,7 @@ final class SegmentAcquisition {
         /** Never skips a segment: tries again until the time is up, then gives the stream back as it is. */
         private void retry(@Nullable Throwable failure, Runnable step) {
             if (failure instanceof StreamException) {
-                fail(failure); // Corrupt and the like: the stream stays ours, so that nobody repeats this in a circle
+                failOwned(failure, mutations); // retrying does not help with damaged or lost data
             } else if (deadline.expired(loop.clock())) {
                 failOwned(
                         new StreamException.Unavailable(

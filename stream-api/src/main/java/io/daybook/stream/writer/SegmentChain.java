@@ -1,6 +1,7 @@
 package io.daybook.stream.writer;
 
 import io.daybook.base.config.Durations;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -23,6 +24,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The segments that a writer leaves behind, one after the other: sends batches to the current one, goes on to the next when it has grown enough or its ledger has
@@ -38,20 +41,24 @@ import org.jspecify.annotations.Nullable;
  * REPAIRING  wait      recovery of the failed ledger tells which batches are in;   WRITING; as ENDING if the end marker
  *                      then a successor is found for the others                    was in
  * RELEASING  wait      the last ledger is closed, and the stream given back        ENDED
- * LOST       wait      another owner fenced us: its name is looked up              ENDED
  * ENDED      fail
  * </pre>
  *
- * LOST and ENDED may follow every state.
+ * ENDED may follow every state.
+ *
+ * <p>A fenced ledger does not mean that the stream has a new owner: an operator or automatic recovery may have closed
+ * it. If the stream's metadata still names this writer, the segment is repaired like any other that has failed. A
+ * writer that ends while the metadata may still name it releases the stream.
  *
  * <p>A roll needs a successor. With one that the record lists ahead of need it costs appends one round trip, that of the end marker: they go on in the successor
  * while the old ledger is closed and the record catches up. Without one a ledger is made first, and the record is changed before appends go on (SWITCHING).
  */
-final class SegmentChain {
+final class SegmentChain implements OwnerLease.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentChain.class);
     private static final long ROLL_PAUSE_NANOS = 1_000_000_000;
     private static final long REPAIR_PAUSE_NANOS_MIN = 50_000_000;
     private static final long REPAIR_PAUSE_NANOS_MAX = 5_000_000_000L;
-    private static final Duration OWNER_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration OWNER_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
     private final WriterEnvironment env;
     private final Loop loop;
@@ -104,7 +111,7 @@ final class SegmentChain {
         this.inflightBytesMax = env.settings().inflightSizeMax().bytes();
         this.sent = tail;
         this.rollPausedUntil = loop.clock().nanos();
-        env.lease().start(this::onRefused);
+        env.lease().start(this);
     }
 
     private enum State {
@@ -115,7 +122,6 @@ final class SegmentChain {
         SWITCHING,
         REPAIRING,
         RELEASING,
-        LOST,
         ENDED
     }
 
@@ -195,7 +201,8 @@ final class SegmentChain {
     private void goOnIn(Successor next) {
         SegmentWriter segment =
                 new SegmentWriter(env, next, committed(), committedOffset, this::onStored, this::onFailed);
-        next.ledger().onWritable(onRoom);
+        next.ledger().onWritable(() -> loop.run(onRoom));
+        watchLedger(segment);
         successor = null;
         current = segment;
         env.metrics().segments.increment();
@@ -210,6 +217,43 @@ final class SegmentChain {
         }
         onRoom.run();
         closeIfIdle();
+    }
+
+    /** Reacts to events of the ledger that no append reports. They are posted, because they may have happened already. */
+    private void watchLedger(SegmentWriter segment) {
+        segment.ledger().ended().thenAccept(failure -> {
+            if (failure != null) {
+                loop.execute(() -> failIfIdle(segment, failure));
+            }
+        });
+        segment.ledger()
+                .rollAdvised()
+                .thenRun(() -> loop.execute(() -> {
+                    segment.requireRoll();
+                    considerRoll();
+                }));
+    }
+
+    @Override
+    public void onRenewed() {
+        SegmentWriter segment = current;
+        if (segment != null && isIdle(segment)) {
+            ledgers.findFence(segment.ledger().ledger())
+                    .onComplete(
+                            fence -> failIfIdle(segment, fence),
+                            failure -> LOG.debug(
+                                    "stream={} cannot check its ledger: {}", env.name(), failure.getMessage()));
+        }
+    }
+
+    private void failIfIdle(SegmentWriter segment, @Nullable LedgerException failure) {
+        if (failure != null && isIdle(segment)) {
+            segment.failIdle(failure);
+        }
+    }
+
+    private boolean isIdle(SegmentWriter segment) {
+        return state == State.WRITING && segment == current && segment.inFlight() == 0;
     }
 
     private void onStored(SegmentWriter segment, PendingBatch batch) {
@@ -234,7 +278,11 @@ final class SegmentChain {
             return;
         }
         if (SegmentLedgers.takenByOther(failure)) {
-            lookUpOwner();
+            state = State.REPAIRING;
+            ifStillOwner(() -> {
+                LOG.warn("stream={} continues in a new segment: {}", env.name(), failure.getMessage());
+                repair(segment);
+            });
         } else if (failure instanceof LedgerException.TooLarge) {
             giveUp("it had something to send that is too large for the bookies", failure); // in any other ledger, too
         } else {
@@ -264,7 +312,7 @@ final class SegmentChain {
         long now = loop.clock().nanos();
         boolean paused = now - rollPausedUntil < 0;
         Successor ready = successor;
-        boolean asked = !rolls.isEmpty() && segment.hasData();
+        boolean asked = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
         if (asked || segment.isFull(now)) {
             if ((ready != null || !paused) && (asked || env.rollBudget().tryTake())) {
                 if (ready != null) {
@@ -372,8 +420,8 @@ final class SegmentChain {
         Futures.whenDone(ledgers.close(ended), loop, (closed, failure) -> {
             if (failure == null) {
                 record(() -> change.apply(ended.ending()), then);
-            } else if (SegmentLedgers.takenByOther(failure) || failure instanceof LedgerException.NoSuchLedger) {
-                lookUpOwner();
+            } else if (failure instanceof LedgerException.NoSuchLedger) {
+                onDeleted(ended, () -> record(() -> change.apply(ended.ending()), then));
             } else {
                 giveUp("a segment could not be closed", failure);
             }
@@ -424,10 +472,27 @@ final class SegmentChain {
             if (lastEntry != null) {
                 onRecovered(failed, lastEntry);
             } else if (failure instanceof LedgerException.NoSuchLedger) {
-                lookUpOwner(); // only a delete of the stream removes a ledger in use
+                onDeleted(failed, () -> onRecovered(failed, failed.lastEntry()));
             } else {
                 recoverLater(failed, until, failure);
             }
+        });
+    }
+
+    /** The ledger of {@code segment} does not exist. Continues with {@code ifEmpty} if no record was lost with it. */
+    private void onDeleted(SegmentWriter segment, Runnable ifEmpty) {
+        ifStillOwner(() -> {
+            if (segment.ending().empty()) {
+                ifEmpty.run();
+                return;
+            }
+            giveUp(
+                    "ledger %s, which holds acknowledged records, no longer exists (to accept the loss, run 'daybook stream force-close %s --segment %d')"
+                            .formatted(
+                                    segment.ledger().ledger(),
+                                    env.name(),
+                                    segment.ending().seq()),
+                    null);
         });
     }
 
@@ -508,35 +573,58 @@ final class SegmentChain {
     }
 
     private boolean isOver() {
-        return state == State.LOST || state == State.ENDED;
+        return state == State.ENDED;
     }
 
-    /** Another owner closed our ledger: finds out who, then ends. */
-    private void lookUpOwner() {
+    /** Runs {@code then} if the stream's metadata still names this writer, and ends the writer otherwise. */
+    private void ifStillOwner(Runnable then) {
         if (isOver()) {
             return;
         }
-        state = State.LOST;
-        stop();
-        StreamException unknown = new StreamException.OwnershipLost(
-                Outcome.NOT_APPLIED,
-                null,
-                "stream %s: another process closed the ledger of epoch %d; open a new writer to continue"
-                        .formatted(env.name(), env.mutations().epoch()));
-        Futures.whenDone(env.records().read(env.deadline(OWNER_PATIENCE)), loop, (record, failure) -> {
-            StreamException refusal = record != null
-                    ? env.mutations().ownerRefusal(record)
-                    : failure instanceof StreamException.Deleted deleted ? deleted : null;
-            onRefused(refusal == null ? unknown : refusal);
-        });
-        // callers wait: without metadata they are not told who it was
-        loop.schedule(OWNER_PATIENCE.toNanos(), () -> onRefused(unknown));
+        Promise<StreamMetadata> read = env.records().read(env.deadline(OWNER_CHECK_TIMEOUT));
+        Async.withTimeout(loop, OWNER_CHECK_TIMEOUT, "reading the stream's metadata", read)
+                .onComplete(
+                        metadata -> {
+                            StreamException refusal = env.mutations().ownerRefusal(metadata);
+                            if (refusal != null) {
+                                onRefused(refusal);
+                            } else if (!isOver()) {
+                                then.run();
+                            }
+                        },
+                        this::onOwnerUnknown);
     }
 
-    /** The record is another's, sealed or deleted. */
-    private void onRefused(StreamException refusal) {
+    /** A fence usually means a new owner, so callers are not kept waiting for metadata that cannot be read. */
+    private void onOwnerUnknown(Throwable failure) {
+        if (failure instanceof StreamException.Deleted deleted) {
+            onRefused(deleted);
+            return;
+        }
+        Function<Outcome, StreamException> why = outcome -> new StreamException.OwnershipLost(
+                outcome,
+                null,
+                "stream %s: another process closed the ledger of epoch %d, and the owner is unknown (%s); open a new writer to continue"
+                        .formatted(env.name(), env.mutations().epoch(), failure.getMessage()));
+        end(why, why.apply(Outcome.NOT_APPLIED), true);
+    }
+
+    /** The stream has another owner, or is sealed or deleted. */
+    @Override
+    public void onRefused(StreamException refusal) {
         Function<Outcome, StreamException> why = outcome -> WriterEnvironment.refused(refusal, outcome);
         end(why, why.apply(Outcome.NOT_APPLIED), false);
+    }
+
+    @Override
+    public void onUnreadable(Throwable failure) {
+        giveUp("its lease has expired and the stream's metadata cannot be read", failure);
+    }
+
+    /** Ends this writer after an unexpected exception. The next owner recovers the stream from what is stored. */
+    void onBroken(RuntimeException bug) {
+        LOG.error("stream={} the writer stops because of an internal error", env.name(), bug);
+        giveUp("it met an internal error", bug);
     }
 
     /** Nothing helps: the stream is given up without being closed, so that the next owner recovers the end. */

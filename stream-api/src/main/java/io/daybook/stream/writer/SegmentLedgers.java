@@ -13,6 +13,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
@@ -162,8 +163,9 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Closes the ledger of a segment whose last entry was acknowledged. Where the writer's own close fails, recovery of the ledger gives the same end. Fails with
-     * Fenced or SealedByOther when another owner closed it, NoSuchLedger when it was deleted, HandleClosed after {@link #stop}.
+     * Closes the ledger of a segment whose last entry was acknowledged. If the writer's own close fails, for
+     * example because another process fenced the ledger, recovery gives the same end. Fails with NoSuchLedger if the
+     * ledger was deleted, and with HandleClosed after {@link #stop}.
      */
     Promise<Void> close(SegmentWriter segment) {
         Promise<Void> closed = loop.promise();
@@ -175,8 +177,6 @@ public final class SegmentLedgers {
             if (metadata != null) {
                 checkEnd(segment, metadata.lastEntry());
                 closed.complete(null);
-            } else if (takenByOther(failure)) {
-                closed.completeExceptionally(failure);
             } else {
                 closeByRecovery(segment, closed);
             }
@@ -204,9 +204,27 @@ public final class SegmentLedgers {
         });
     }
 
-    /** Whether an operation on a ledger of ours failed since another owner ended it. */
+    /**
+     * Checks whether another process has recovered or deleted a ledger. An idle writer would otherwise notice that only
+     * at its next append.
+     *
+     * @return a promise with the failure that an append would meet, or with null if the ledger is open
+     */
+    Promise<@Nullable LedgerException> findFence(LedgerId ledger) {
+        return loop.adopt(env.ledgers().metadata(ledger))
+                .<@Nullable LedgerException>thenApply(metadata -> metadata.state() == LedgerState.OPEN
+                        ? null
+                        : new LedgerException.Fenced(
+                                LedgerException.Outcome.NOT_APPLIED,
+                                "ledger %s was fenced by another process".formatted(ledger)))
+                .recover(LedgerException.NoSuchLedger.class, deleted -> deleted);
+    }
+
+    /** Whether an operation on a ledger of this writer failed because another process fenced or deleted the ledger. */
     static boolean takenByOther(@Nullable Throwable failure) {
-        return failure instanceof LedgerException.Fenced || failure instanceof LedgerException.SealedByOther;
+        return failure instanceof LedgerException.Fenced
+                || failure instanceof LedgerException.SealedByOther
+                || failure instanceof LedgerException.NoSuchLedger;
     }
 
     private static void checkEnd(SegmentWriter segment, long lastEntry) {

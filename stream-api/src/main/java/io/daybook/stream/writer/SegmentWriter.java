@@ -63,6 +63,8 @@ final class SegmentWriter {
     private boolean failed;
     private boolean sending; // an append is being handed to the ledger
     private boolean recovered;
+    private boolean broken; // an answer broke an invariant, so later answers cannot be matched to batches
+    private boolean rollDue; // whatever its size and age
     private int held; // stored, as the bookies say, while the owner's lease has run out
 
     /**
@@ -226,9 +228,10 @@ final class SegmentWriter {
                 }
             } else if (failure != null) {
                 fail(entry, failure);
-            } else if (!recovered && inFlight > 0) {
+            } else if (!recovered && !broken && inFlight > 0) {
                 long stored = id == null ? -1 : id;
-                Check.state(stored == entry, "entry %s of ledger %s was stored as %s", entry, ledger.ledger(), stored);
+                broken = stored != entry;
+                Check.state(!broken, "entry %s of ledger %s was stored as %s", entry, ledger.ledger(), stored);
                 if (unsent != null) {
                     // not now: the ledger may count what was answered until the end of this event
                     loop.execute(this::sendUnsent);
@@ -273,6 +276,15 @@ final class SegmentWriter {
                         || ledger.metadata().fragments().size() > FRAGMENTS_MAX);
     }
 
+    /** Requires a roll even if the segment is empty, because a new ledger would have more copies. */
+    void requireRoll() {
+        rollDue = true;
+    }
+
+    boolean rollRequired() {
+        return rollDue;
+    }
+
     /** Time until it is half or wholly too old. */
     long nanosToNextAge(long nowNanos) {
         return (nowNanos - halfOldNanos < 0 ? halfOldNanos : tooOldNanos) - nowNanos;
@@ -295,6 +307,11 @@ final class SegmentWriter {
             store();
         }
         return giveUp();
+    }
+
+    /** Returns the id of the last committed entry, or -1. */
+    long lastEntry() {
+        return lastEntry;
     }
 
     /** Hands out what is in flight; nothing that happens to it is of interest any more. */
@@ -387,9 +404,17 @@ final class SegmentWriter {
         lastEntry++;
         committed = batch.after();
         committedOffset.lazySet(committed.nextOffset()); // first: who sees an answer sees this, too
-        env.producers().stored(batch.header());
-        batch.complete();
+        try {
+            env.producers().stored(batch.header());
+        } finally {
+            batch.complete(); // it has left the queue, so no failure of the writer would reach it
+        }
         onStored.accept(this, batch);
+    }
+
+    /** Reports a failure of the ledger that no append has met, because none was in flight. */
+    void failIdle(LedgerException failure) {
+        fail(entriesTaken, failure);
     }
 
     private void fail(long entry, Throwable failure) {

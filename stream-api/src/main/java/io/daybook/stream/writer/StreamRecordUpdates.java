@@ -1,8 +1,10 @@
 package io.daybook.stream.writer;
 
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
@@ -15,12 +17,16 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Changes of the stream's record by its owner, one at a time and for as long as it takes: a metadata store that is away delays them, nothing more.
  * Belongs to the stream's loop.
  */
 final class StreamRecordUpdates {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamRecordUpdates.class);
+    private static final Backoff UNREADABLE_BACKOFF = Backoff.exponential(Duration.ofSeconds(1), Duration.ofMinutes(1));
     private static final Duration PATIENCE = Duration.ofDays(36_500);
     private static final Mutation NOTHING = new Mutation() {
         @Override
@@ -84,13 +90,23 @@ final class StreamRecordUpdates {
     }
 
     /**
-     * Takes the owner's name off the record, which stays as it is otherwise. Tried for as long as this process lives: until then nobody else may write, unless by force.
+     * Removes the owner from the stream's metadata and changes nothing else. This is retried for as long as the process
+     * lives, also while the metadata is unreadable, because until then other writers need force to take the stream.
      */
     static void giveBack(StreamRecords records, OwnerMutations owner, Loop loop) {
-        records.change(
-                owner.release(null, TailState.initial(0), true, loop.clock().millis()),
-                Deadline.after(loop.clock(), PATIENCE),
-                () -> true);
+        Deadline never = Deadline.after(loop.clock(), PATIENCE);
+        Mutation release =
+                owner.release(null, TailState.initial(0), true, loop.clock().millis());
+        Retry.until(
+                        loop,
+                        never,
+                        UNREADABLE_BACKOFF,
+                        failure -> failure instanceof StreamException.Corrupt
+                                || failure instanceof StreamException.Unsupported,
+                        () -> records.change(release, never, () -> true))
+                .onComplete(
+                        released -> {},
+                        failure -> LOG.debug("epoch {} was not released: {}", owner.epoch(), failure.getMessage()));
     }
 
     private void next() {

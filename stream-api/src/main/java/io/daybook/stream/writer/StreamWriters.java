@@ -2,6 +2,7 @@ package io.daybook.stream.writer;
 
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
@@ -86,7 +87,7 @@ public final class StreamWriters {
      */
     public Promise<StreamWriter> open(StreamId stream, WriterOptions options) {
         Objects.requireNonNull(options.mode(), "writer options need a mode");
-        Loop loop = loops.of(stream.value());
+        IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<StreamWriter> opened = loop.promise();
         if (options.waitMax().isNegative()) {
             opened.completeExceptionally(new StreamException.Invalid(
@@ -98,7 +99,11 @@ public final class StreamWriters {
             long asked = loop.clock().nanos();
             SegmentAcquisition acquisition =
                     new SegmentAcquisition(records, ledgers, ownership, settings, options, claims, opened, loop);
-            WriterMetrics meters = metrics.of(loop);
+            loop.onFailure(bug -> {
+                LOG.error("stream={} cannot be acquired because of an internal error", stream, bug);
+                opened.completeExceptionally(acquisition.abort(bug));
+            });
+            WriterMetrics meters = metrics.of(loops.of(stream.value()));
             Futures.whenDone(acquisition.start(), loop, (acquired, failure) -> {
                 meters.acquired(loop.clock().nanos() - asked, failure);
                 if (acquired == null) {
@@ -123,8 +128,9 @@ public final class StreamWriters {
                         allocator,
                         meters);
                 warnOfClock(acquired, loop);
-                StreamWriter writer = new BatchingWriter(
+                BatchingWriter writer = new BatchingWriter(
                         env, acquired.record(), acquired.tail().state());
+                loop.onFailure(writer::onBroken);
                 writers.put(stream, writer);
                 writer.closed().whenComplete((done, lost) -> {
                     writers.remove(stream, writer);

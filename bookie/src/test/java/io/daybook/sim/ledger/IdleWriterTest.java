@@ -1,0 +1,104 @@
+package io.daybook.sim.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.bookie.repair.Drain;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.Replication;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A ledger writer that appends nothing leaves a draining, lost or wiped bookie, and can still append afterwards. */
+class IdleWriterTest {
+    private static final Replication ONE_COPY = new Replication(1, 1, 1);
+    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration LATER = Duration.ofMinutes(2);
+
+    private static BookieId firstBookie(RepairedCluster cluster, LedgerWriter writer) {
+        return cluster.record(writer.ledger()).lastFragment().bookies().get(0);
+    }
+
+    private static void retire(RepairedCluster cluster, BookieId bookie) {
+        cluster.order(bookie, orders -> orders.withReadOnly(true));
+        cluster.bookie(bookie).retire();
+    }
+
+    /** A ledger without entries is what a stream writer creates in advance for its next segment. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 5})
+    void aDrainEndsWithoutAnAppend(int entries) {
+        RepairedCluster cluster = new RepairedCluster(2);
+        LedgerWriter writer = cluster.writer(ONE_COPY, entries);
+        BookieId draining = firstBookie(cluster, writer);
+        cluster.repair(LATER);
+        retire(cluster, draining);
+        Drain drain = cluster.drain(draining);
+
+        cluster.world.runFor(SOON);
+        cluster.world.await(drain.step(false));
+        cluster.world.runFor(SOON);
+
+        assertThat(cluster.world.await(drain.step(false)).ledgers()).isZero();
+        LedgerReader reader = cluster.world.await(cluster.client.open(writer.ledger(), OpenOptions.DEFAULT));
+        assertThat(reader.lastAddConfirmed()).isEqualTo(entries - 1);
+        cluster.append(writer, 1);
+    }
+
+    @Test
+    void aWriterStaysOnAReadOnlyBookieUntilAnotherIsAvailable() {
+        RepairedCluster cluster = new RepairedCluster(1);
+        LedgerWriter writer = cluster.writer(ONE_COPY, 5);
+        retire(cluster, firstBookie(cluster, writer));
+        cluster.world.runFor(LATER);
+        assertThat(writer.ended()).isNotDone();
+
+        BookieId joined = cluster.join("");
+        cluster.world.runFor(SOON);
+
+        assertThat(firstBookie(cluster, writer)).isEqualTo(joined);
+        cluster.append(writer, 1);
+    }
+
+    @Test
+    void aWriterSurvivesTheAbsenceOfABookieThatItNeeds() {
+        RepairedCluster cluster = new RepairedCluster(1);
+        LedgerWriter writer = cluster.writer(ONE_COPY, 5);
+
+        cluster.bookies.get(0).crash();
+        cluster.world.runFor(LATER);
+        cluster.bookies.get(0).node().restart();
+        cluster.world.runFor(SOON);
+
+        cluster.append(writer, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4})
+    void entriesOnAWipedBookieRegainTheirCopy(int bookies) {
+        RepairedCluster cluster = new RepairedCluster(bookies);
+        LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
+        BookieId wiped = firstBookie(cluster, writer);
+        cluster.repair(LATER);
+        cluster.world.runFor(SOON);
+
+        cluster.bookie(wiped).forget(0);
+        cluster.bookie(wiped).node().restart();
+        cluster.world.runFor(SOON);
+        cluster.mark(List.of(writer.ledger()), wiped.value());
+        cluster.world.runFor(LATER);
+
+        List<BookieId> holders =
+                cluster.record(writer.ledger()).fragments().get(0).bookies();
+        assertThat(holders)
+                .allSatisfy(bookie ->
+                        assertThat(cluster.entries(bookie, writer.ledger())).hasSize(5));
+        assertThat(writer.rollAdvised().isDone()).isEqualTo(bookies == 3);
+        cluster.append(writer, 1);
+    }
+}
