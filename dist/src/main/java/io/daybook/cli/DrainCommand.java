@@ -11,6 +11,7 @@ import io.daybook.ledger.metadata.BookieOrderStore;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.RepairSwitch;
 import java.time.Duration;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -18,12 +19,15 @@ import picocli.CommandLine.Option;
 @Command(
         name = "drain",
         description = {
-            "Has every copy of a bookie made anew on others, so that it can be taken away.",
-            "The bookie takes no new entries from then on, and serves its copies until others have them. If this command is interrupted, the work goes on; run it again to see how far it is."
+            "Moves all copies of a bookie to other bookies, so that it can be removed.",
+            "The bookie becomes read-only and serves its copies until they have moved. Writers leave it by themselves, even if they are idle. If the command is interrupted, the work continues; run it again to see the progress."
         },
         footer = {"", "Example: daybook bookie drain b1 --dry-run"})
 final class DrainCommand extends OnBookie {
     private static final Duration LOOK = Duration.ofSeconds(2);
+
+    /** After this many polls without progress, the command says what it is waiting for. */
+    private static final int STALLED_POLLS = 4;
 
     @Option(names = "--dry-run", description = "only say what there is to do")
     private boolean dryRun;
@@ -96,31 +100,89 @@ final class DrainCommand extends OnBookie {
         return all;
     }
 
-    /** Has the cluster's repairers move everything, and waits until they have; fails the command if they are told to stop. */
+    /** Marks the bookie's ledgers for repair and waits until all have moved. Fails if repair is switched off. */
     static void follow(Drain drain, Drain.Left all, RepairAccess access) {
-        Loop loop = access.home().loop();
-        boolean told = false;
-        try (Progress progress = new Progress("moving", "ledgers", all.ledgers(), SystemClock.INSTANCE)) {
-            Promise<Drain.Left> first = drain.step(false); // marks them all, while the first ones move already
-            while (!first.isDone()) {
-                pause(loop);
-                progress.reach(drain.moved().join());
+        int left = all.ledgers();
+        do {
+            left = followProgress(drain, left, access);
+            if (left > 0) {
+                left = awaitProgress(drain, left, access);
             }
-            for (Drain.Left left = first.join();
-                    left.ledgers() > 0;
-                    left = drain.step(false).join()) {
-                progress.reach(Math.max(0, all.ledgers() - left.ledgers()));
-                checkRepairIsOn(access);
-                if (!told && left.openOne() != null && left.ledgers() == left.open()) {
-                    told = true;
-                    System.err.printf(
-                            "%d ledgers are left, and still written to, such as %s: each moves with its next entry; one whose writer is gone is ended by 'daybook ledger recover %2$s'%n",
-                            left.open(), left.openOne());
-                }
-                pause(loop);
+        } while (left > 0);
+    }
+
+    /** Shows progress until the drain ends or stalls, when an estimate would only grow. Returns the ledgers left. */
+    private static int followProgress(Drain drain, int total, RepairAccess access) {
+        try (Progress progress = new Progress("moving", "ledgers", total, SystemClock.INSTANCE)) {
+            // A step marks all ledgers, which can take long. The first ones move in the meantime.
+            Promise<Drain.Left> marking = drain.step(false);
+            long movedBefore = drain.moved().join();
+            long shown = 0;
+            while (!marking.isDone()) {
+                pause(access.home().loop());
+                shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
             }
-            progress.reach(all.ledgers());
+            int left = marking.join().ledgers();
+            int stalled = 0;
+            while (left > 0 && stalled < STALLED_POLLS) {
+                int before = left;
+                left = poll(drain, access);
+                stalled = left < before ? 0 : stalled + 1;
+                shown = advance(progress, shown, total - left);
+            }
+            return left;
         }
+    }
+
+    private static long advance(Progress progress, long shown, long done) {
+        if (done > shown) {
+            progress.reach(done);
+        }
+        return Math.max(shown, done);
+    }
+
+    /** Says what the drain is waiting for, whenever that changes, until a ledger has moved. Returns the ledgers left. */
+    private static int awaitProgress(Drain drain, int stalledAt, RepairAccess access) {
+        List<String> printed = List.of();
+        int left = stalledAt;
+        while (left >= stalledAt) {
+            LedgerOwners owners = new LedgerOwners(access);
+            List<String> reasons = drain.pending().join().stream()
+                    .map(pending -> explain(pending, owners.find(pending.ledger(), pending.metadata())))
+                    .toList();
+            if (!reasons.equals(printed)) {
+                System.err.printf("waiting for %d ledgers%s%n", left, left > reasons.size() ? ", including:" : ":");
+                reasons.forEach(reason -> System.err.println("  " + reason));
+                printed = reasons;
+            }
+            left = poll(drain, access);
+        }
+        return left;
+    }
+
+    /** Says why a ledger has not moved yet, and what an operator can do about it. */
+    static String explain(Drain.Pending pending, LedgerOwners.Use use) {
+        String reason;
+        if (!pending.obstacle().isEmpty()) {
+            reason = pending.obstacle();
+        } else if (!pending.needsWriter()) {
+            reason = "its entries are being copied";
+        } else if (use.hasLiveWriter()) {
+            reason =
+                    "its writer has not left the bookie yet; if it does not, 'daybook ledger recover %s' makes it continue in a new segment"
+                            .formatted(pending.ledger());
+        } else {
+            reason =
+                    "it is open, and no writer has left the bookie; if its writer has stopped, close it with 'daybook ledger recover %s', which would fence a live one"
+                            .formatted(pending.ledger());
+        }
+        return use.describe(pending.ledger()) + ": " + reason;
+    }
+
+    private static int poll(Drain drain, RepairAccess access) {
+        checkRepairIsOn(access);
+        pause(access.home().loop());
+        return drain.step(false).join().ledgers();
     }
 
     private static void pause(Loop loop) {

@@ -52,9 +52,14 @@ final class InFlight {
 
     /** Waits until all have completed. Throws the first failure. */
     void drain() throws InterruptedException {
+        awaitAll();
+        throwFailure();
+    }
+
+    /** Waits until all appends have completed, successfully or not. */
+    void awaitAll() throws InterruptedException {
         acquire(BYTES_MAX);
         free.release(BYTES_MAX);
-        throwFailure();
     }
 
     /** A user who waits longer than a moment is told why nothing seems to happen. */

@@ -16,8 +16,10 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
 import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.Replication;
+import io.daybook.stream.metadata.SegmentInfo;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -128,8 +130,10 @@ final class LedgerCommand extends Group {
 
     @Command(
             name = "append",
-            description =
-                    "Makes a ledger, writes one entry per line of standard input, its bytes as they are, closes it and prints its id.",
+            description = {
+                "Creates a ledger, appends each line of standard input as one entry, closes the ledger and prints its id.",
+                "On a failure, SIGTERM or Ctrl-C, it says how many entries it stored and where to resume."
+            },
             footer = {"", "Example: seq 1 1000 | daybook ledger append"})
     static final class Append extends Maker {
         @Option(names = "--no-close", description = "leave the ledger open, as a writer that vanished would")
@@ -137,21 +141,53 @@ final class LedgerCommand extends Group {
 
         @Override
         int run(Connection connection) throws Exception {
-            InFlight inFlight = new InFlight(connection.windowEntries()); // more would be refused
-            LineReader lines = new LineReader(System.in, connection.ledgers().payloadBytesMax());
-            byte[] line = lines.next(); // what cannot be read leaves no ledger behind
-            LedgerWriter writer = create(connection);
+            // The writer refuses appends beyond its window.
+            try (Import job = new Import(System.in, new InFlight(connection.windowEntries()))) {
+                LineReader lines =
+                        new LineReader(job.input(), connection.ledgers().payloadBytesMax());
+                byte[] first = lines.next(); // unreadable input leaves no ledger behind
+                LedgerWriter writer = create(connection);
+                job.interruptOnExit();
+                writer.ended().thenAccept(failure -> {
+                    if (failure != null) {
+                        job.fail(failure);
+                    }
+                });
+                try {
+                    append(job, writer, first, lines);
+                    printId(writer, noClose ? null : writer.close().join());
+                } catch (IOException | RuntimeException failure) {
+                    job.awaitOutcomes();
+                    throw job.failure(failure, closeAndSummarize(job, writer));
+                }
+                lines.printRemark();
+                return ExitCode.OK;
+            }
+        }
+
+        private static void append(Import job, LedgerWriter writer, byte @Nullable [] first, LineReader lines)
+                throws IOException, InterruptedException {
             try (Progress progress = new Progress("appending", "entries", -1, SystemClock.INSTANCE)) {
-                for (; line != null; line = lines.next()) {
-                    inFlight.awaitRoom(line.length);
-                    inFlight.add(line.length, writer.append(Unpooled.wrappedBuffer(line)));
+                for (byte[] next = first; next != null; next = lines.next()) {
+                    byte[] line = next;
+                    job.append(lines.lineNumber(), line.length, () -> writer.append(Unpooled.wrappedBuffer(line)));
                     progress.step(1);
                 }
-                inFlight.drain();
+                job.finish();
             }
-            printId(writer, noClose ? null : writer.close().join());
-            lines.printRemark();
-            return ExitCode.OK;
+        }
+
+        private String closeAndSummarize(Import job, LedgerWriter writer) {
+            boolean closed = !noClose
+                    && writer.close()
+                            .handle((metadata, failure) -> failure == null)
+                            .join();
+            String summary = "%s; %s"
+                    .formatted(job.describeStored("entries", "ledger " + writer.ledger()), job.describeResume());
+            return closed
+                    ? summary
+                    : "%s; 'daybook ledger recover %s' closes the ledger and shows its last entry"
+                            .formatted(summary, writer.ledger());
         }
     }
 
@@ -217,9 +253,10 @@ final class LedgerCommand extends Group {
                             print(out, entry);
                         }
                         next += entries.size();
+                    } finally {
+                        out.flush(); // also after a failure: the entries before it are good
                     }
                 }
-                out.flush();
                 return ExitCode.OK;
             }
         }
@@ -238,21 +275,29 @@ final class LedgerCommand extends Group {
 
     @Command(
             name = "info",
-            description = "Prints the metadata record of a ledger.",
+            description = "Prints the metadata of a ledger, with its stream and the owner of that stream.",
             footer = {"", "Example: daybook ledger info 12 -o json"})
     static final class Info extends OnLedger {
         @Override
         int run(Connection connection) {
             LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
             List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
-            print(System.out, ledger(), record, hints, output.json());
+            print(connection, ledger(), record, hints, output.json());
             return ExitCode.OK;
         }
     }
 
-    private static void print(
-            java.io.PrintStream out, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints, boolean json) {
+    private static Map<String, Object> fields(
+            Connection connection, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints) {
         Map<String, Object> fields = LedgerFields.of(ledger, record, hints);
+        new LedgerOwners(connection).find(ledger, record).addTo(fields);
+        return fields;
+    }
+
+    private static void print(
+            Connection connection, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints, boolean json) {
+        PrintStream out = System.out;
+        Map<String, Object> fields = fields(connection, ledger, record, hints);
         if (json) {
             out.println(JsonOutput.line(fields));
         } else {
@@ -274,13 +319,14 @@ final class LedgerCommand extends Group {
 
     @Command(
             name = "list",
-            description = "Prints the ids of all ledgers.",
+            description = "Lists all ledgers, with their streams and the owners of those streams.",
             footer = {"", "Example: daybook ledger list -o json"})
     static final class ListAll extends Base {
         @Override
         int run(Connection connection) {
             List<LedgerId> ids = connection.ledgers().list().join();
-            Table table = new Table("ledger", "state", "lastEntry", "length");
+            Table table = new Table("ledger", "state", "lastEntry", "length", "stream", "owner");
+            LedgerOwners owners = new LedgerOwners(connection);
             List<CompletableFuture<LedgerMetadata>> records = new ArrayList<>();
             for (LedgerId id : ids) {
                 records.add(connection.ledgers().metadata(id));
@@ -288,7 +334,14 @@ final class LedgerCommand extends Group {
             for (int i = 0; i < ids.size(); i++) {
                 LedgerMetadata record = Connection.unlessGone(records.get(i));
                 if (record != null) { // deleted since it was listed
-                    table.row(ids.get(i).value(), record.state().name(), record.lastEntry(), record.length());
+                    LedgerOwners.Use use = owners.find(ids.get(i), record);
+                    table.row(
+                            ids.get(i).value(),
+                            record.state().name(),
+                            record.lastEntry(),
+                            record.length(),
+                            use.stream(),
+                            use.owner());
                 }
             }
             table.print(System.out, output.json());
@@ -298,17 +351,27 @@ final class LedgerCommand extends Group {
 
     @Command(
             name = "recover",
-            description = "Takes a ledger over: fences its writer, decides its end and closes it.",
+            description = {
+                "Fences the writer of a ledger, determines the last entry and closes the ledger.",
+                "The live owner of a stream continues in a new segment. The writer of any other ledger fails."
+            },
             footer = {"", "Example: daybook ledger recover 12"})
     static final class Recover extends OnLedger {
         @Override
         int run(Connection connection) {
+            LedgerMetadata before = connection.ledgers().metadata(ledger()).join();
+            LedgerOwners.Use use = new LedgerOwners(connection).find(ledger(), before);
+            if (!before.closed() && use.hasLiveWriter()) {
+                System.err.printf(
+                        "warning: fencing the live writer of %s; it will continue in a new segment%n",
+                        use.describe(ledger()));
+            }
             try (LedgerReader reader =
                     connection.ledgers().openAndRecover(ledger(), open()).join()) {
                 connection.ledgers().decisions(ledger()).join(); // kept for 'ledger trace' before this process ends
                 List<RepairHint> hints =
                         connection.ledgers().repairHints(ledger()).join();
-                print(System.out, ledger(), reader.metadata(), hints, output.json());
+                print(connection, ledger(), reader.metadata(), hints, output.json());
                 return ExitCode.OK;
             }
         }
@@ -326,12 +389,12 @@ final class LedgerCommand extends Group {
             List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
             List<String> decisions = connection.ledgers().decisions(ledger()).join();
             if (output.json()) {
-                Map<String, Object> fields = LedgerFields.of(ledger(), record, hints);
+                Map<String, Object> fields = fields(connection, ledger(), record, hints);
                 fields.put("decisions", decisions);
                 System.out.println(JsonOutput.line(fields));
                 return ExitCode.OK;
             }
-            print(System.out, ledger(), record, hints, false);
+            print(connection, ledger(), record, hints, false);
             System.out.println();
             if (decisions.isEmpty()) {
                 System.out.println("no decisions were kept: its writer met no trouble, and nobody recovered it");
@@ -343,7 +406,10 @@ final class LedgerCommand extends Group {
 
     @Command(
             name = "delete",
-            description = "Deletes a ledger for ever, sealing it first if it is open.",
+            description = {
+                "Deletes a ledger permanently, and fences its writer first if it is open.",
+                "If the ledger is a segment of a stream, its records are lost. Use 'stream truncate' or 'stream delete' instead."
+            },
             footer = {"", "Example: daybook ledger delete 12 --yes"})
     static final class Delete extends OnLedger {
         @Option(
@@ -357,16 +423,37 @@ final class LedgerCommand extends Group {
         @Override
         int run(Connection connection) {
             LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
-            String what = "ledger %s (%s, last entry %d, %d bytes)"
-                    .formatted(ledger(), record.state(), record.lastEntry(), record.length());
+            LedgerOwners.Use use = new LedgerOwners(connection).find(ledger(), record);
+            String what = "ledger %s (%s, last entry %d, %d bytes%s)"
+                    .formatted(
+                            ledger(),
+                            record.state(),
+                            record.lastEntry(),
+                            record.length(),
+                            use.stream().isEmpty() ? "" : "; " + use.describeStream());
+            if (use.hasLiveWriter()) {
+                System.err.printf(
+                        "warning: %s has a live writer, which stops if acknowledged records are deleted%n",
+                        use.describe(ledger()));
+            }
             boolean proceed = confirm.proceed("delete " + what);
             if (proceed) {
                 LedgerClient ledgers = connection.ledgers();
                 (force ? ledgers.deleteUnrecoverable(ledger(), open()) : ledgers.delete(ledger(), open())).join();
-                System.err.println("deleted " + what);
+                System.err.println("deleted " + what + consequence(use));
             }
             output.deleted("ledger", ledger().value(), proceed);
             return ExitCode.OK;
+        }
+
+        private static String consequence(LedgerOwners.Use use) {
+            SegmentInfo segment = use.segment();
+            if (segment == null
+                    || !(segment.state() == SegmentInfo.State.OPEN || segment.state() == SegmentInfo.State.CLOSED)) {
+                return "";
+            }
+            return "; the stream still lists it, so accept the loss with 'daybook stream force-close %s --segment %d'"
+                    .formatted(use.stream(), segment.seq());
         }
     }
 }

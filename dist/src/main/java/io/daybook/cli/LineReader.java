@@ -51,6 +51,11 @@ final class LineReader {
         }
     }
 
+    /** The number of the line that {@link #next} returned last, starting at 1. */
+    long lineNumber() {
+        return lines;
+    }
+
     /** Whether {@link #next} can go on without waiting for input. */
     boolean ready() throws IOException {
         return position < limit || in.available() > 0;

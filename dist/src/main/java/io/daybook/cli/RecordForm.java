@@ -14,6 +14,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** How records stand on standard input and output. What one command prints, another takes in the same form. */
@@ -29,33 +30,70 @@ enum RecordForm {
 
     private static final JsonFactory FACTORY = new JsonFactory();
 
-    /** Reads records from {@code in}; null at the end. */
+    /** The records of an input. */
     interface Source {
+        /** Returns the next record, or null at the end of the input. */
         @Nullable
         LogRecord next() throws IOException;
+
+        /** The input line of the record that was returned last, starting at 1. */
+        long line();
     }
 
-    /** @param valueBytesMax longest value that a record may have */
-    Source source(InputStream in, LineReader lines, int valueBytesMax) {
-        if (this == RAW) {
-            boolean[] read = {false};
-            return () -> {
-                byte[] all = read[0] ? null : in.readNBytes(valueBytesMax + 1);
-                read[0] = true;
-                if (all != null && all.length > valueBytesMax) {
-                    throw new CommandFailure(
-                            ExitCode.REFUSED,
-                            "the input is longer than %d bytes, the most one record may have".formatted(valueBytesMax));
-                }
-                return all == null ? null : LogRecord.of(all);
-            };
-        }
-        long[] count = {0};
-        return () -> {
-            byte[] line = lines.next();
-            count[0]++;
-            return line == null ? null : this == TEXT ? LogRecord.of(line) : parse(line, count[0]);
+    /**
+     * Returns the records of an input, which is read through {@code lines} unless the form is raw.
+     *
+     * @param valueBytesMax the largest value that a record may have
+     * @param decorate is applied to every record
+     */
+    Source source(InputStream in, LineReader lines, int valueBytesMax, UnaryOperator<LogRecord> decorate) {
+        return new Source() {
+            private boolean started;
+
+            @Override
+            public @Nullable LogRecord next() throws IOException {
+                LogRecord record = RecordForm.this != RAW ? nextLine(lines) : started ? null : all(in, valueBytesMax);
+                started = true;
+                return record == null ? null : decorate.apply(record);
+            }
+
+            @Override
+            public long line() {
+                return Math.max(1, lines.lineNumber());
+            }
         };
+    }
+
+    private static LogRecord all(InputStream in, int valueBytesMax) throws IOException {
+        byte[] all = in.readNBytes(valueBytesMax + 1);
+        if (all.length > valueBytesMax) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "the input is longer than %d bytes, the most one record may have".formatted(valueBytesMax));
+        }
+        return LogRecord.of(all);
+    }
+
+    /** Only JSON skips blank lines. In text and base64, an empty line is a record with an empty value. */
+    private @Nullable LogRecord nextLine(LineReader lines) throws IOException {
+        byte[] line = lines.next();
+        while (this == JSON && line != null && isBlank(line)) {
+            line = lines.next();
+        }
+        if (line == null) {
+            return null;
+        }
+        return this == TEXT ? LogRecord.of(line) : parse(line, lines.lineNumber());
+    }
+
+    /** Whether a line has only white space, including no-break spaces, and byte-order marks. */
+    private static boolean isBlank(byte[] line) {
+        if (line.length > 0 && line[0] == '{') {
+            return false;
+        }
+        return new String(line, StandardCharsets.UTF_8)
+                .chars()
+                .allMatch(c -> Character.isWhitespace(c) || Character.isSpaceChar(c) || c == '\uFEFF');
     }
 
     /** Longest line that can hold a value of {@code valueBytesMax}. */

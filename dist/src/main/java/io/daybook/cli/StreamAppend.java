@@ -9,11 +9,13 @@ import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,12 +24,14 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream append}: standard input to records. */
 @Command(
         name = "append",
-        description =
-                "Appends each line of standard input as one record, its bytes as they are; says how many on standard error.",
+        description = {
+            "Appends each line of standard input as one record, with its bytes unchanged, and prints the count on standard error.",
+            "On a failure, SIGTERM or Ctrl-C, it releases the stream and says how many records it stored and where to resume."
+        },
         footer = {
             "",
             "Example: seq 1 1000 | daybook stream append numbers --create",
-            "         daybook stream append orders --producer import-7 <orders.txt   (again after a failure: no line twice)"
+            "         daybook stream append orders --producer import-7 <orders.txt   (safe to repeat after a failure)"
         })
 final class StreamAppend extends StreamCommand.OnStream {
     private static final Duration OWNER_WAIT = Duration.ofSeconds(30);
@@ -48,7 +52,7 @@ final class StreamAppend extends StreamCommand.OnStream {
             paramLabel = "FORM",
             defaultValue = "text",
             description =
-                    "text (default): each line a record; json, base64: one in each line, as 'read' prints them; raw: all of it one record")
+                    "text (default): one record per line; json, base64: one record per line, as 'read' prints them (json skips blank lines); raw: the whole input is one record")
     private RecordForm form = RecordForm.TEXT;
 
     @Option(names = "--key", paramLabel = "KEY", description = "the key of every record")
@@ -61,7 +65,7 @@ final class StreamAppend extends StreamCommand.OnStream {
             names = "--producer",
             paramLabel = "NAME",
             description =
-                    "a name for this input: with the same name again, records that are in the stream already are left out")
+                    "a name for this input; a later run with the same name skips the stored records, and exits 4 if its input contradicts the last of them")
     private @Nullable String producer;
 
     @Override
@@ -72,58 +76,89 @@ final class StreamAppend extends StreamCommand.OnStream {
 
     @Override
     int run(Namespace namespace) throws Exception {
+        try (Import job = new Import(System.in, new InFlight())) {
+            StreamWriter writer;
+            try {
+                writer = openWriter(namespace);
+            } catch (CompletionException failure) {
+                throw job.failure(failure, "no records were stored");
+            }
+            job.interruptOnExit();
+            writer.closed().whenComplete((closed, failure) -> {
+                if (failure != null) {
+                    job.fail(failure);
+                }
+            });
+            int valueBytesMax = StreamConfig.DEFAULT.recordSizeMax().intBytes();
+            LineReader lines = new LineReader(job.input(), form.lineBytesMax(valueBytesMax));
+            RecordForm.Source source = form.source(job.input(), lines, valueBytesMax, this::marked);
+            long known = -1;
+            try {
+                known = skipStored(namespace, writer, source);
+                append(job, writer, source, known);
+                writer.close().join();
+            } catch (IOException | RuntimeException failure) {
+                job.awaitOutcomes();
+                // A failure of the close would only repeat or hide the first failure.
+                writer.close().handle((closed, alsoFailed) -> null).join();
+                throw job.failure(failure, summary(job, known >= 0));
+            }
+            print(writer.committedTail(), job.stored(), known);
+            if (form == RecordForm.TEXT) {
+                lines.printRemark();
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    private StreamWriter openWriter(Namespace namespace) {
         if (create) {
             options.createIfMissing(namespace, name());
         }
-        StreamWriter writer = namespace
+        return namespace
                 .openWriter(name(), takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNER_WAIT))
                 .join();
-        int valueBytesMax = StreamConfig.DEFAULT.recordSizeMax().intBytes();
-        LineReader lines = new LineReader(System.in, form.lineBytesMax(valueBytesMax));
-        RecordForm.Source source = form.source(System.in, lines, valueBytesMax);
-        long known;
-        long count;
-        try (Progress progress = new Progress("appending", "records", -1, SystemClock.INSTANCE)) {
-            known = producer == null
-                    ? 0
-                    : writer.lastSequence(ProducerSequence.idOf(producer)).join() + 1;
-            count = append(writer, source, known, progress);
-        } catch (RuntimeException failed) {
-            // what had been acknowledged stays; the stream is given back as far as that goes, and the first failure
-            // is the one to report
-            writer.close().handle((closed, alsoFailed) -> null).join();
-            throw failed;
-        }
-        writer.close().join();
-        print(writer.committedTail(), count, known);
-        if (form == RecordForm.TEXT) {
-            lines.printRemark();
-        }
-        return ExitCode.OK;
     }
 
-    /** Appends all records but the first {@code known}; returns how many there were. */
-    private long append(StreamWriter writer, RecordForm.Source source, long known, Progress progress) throws Exception {
-        InFlight inFlight = new InFlight();
+    /** Skips the records that the producer has already stored, and returns their number. */
+    private long skipStored(Namespace namespace, StreamWriter writer, RecordForm.Source source) throws IOException {
+        if (producer == null) {
+            return 0;
+        }
+        long stored = writer.lastSequence(ProducerSequence.idOf(producer)).join() + 1;
+        new ResumeCheck(namespace, name(), writer, producer).skip(source, stored);
+        return stored;
+    }
+
+    private void append(Import job, StreamWriter writer, RecordForm.Source source, long firstSequence)
+            throws IOException, InterruptedException {
         long id = producer == null ? 0 : ProducerSequence.idOf(producer);
-        long count = 0;
-        for (LogRecord record = source.next(); record != null; record = source.next()) {
-            if (count >= known) {
-                int size = (int) Math.min(Integer.MAX_VALUE, record.contentBytes());
-                inFlight.awaitRoom(size);
-                inFlight.add(
-                        size,
-                        producer == null
-                                ? writer.append(marked(record))
-                                : writer.append(
-                                        List.of(marked(record)),
-                                        AppendOptions.DEFAULT.withProducer(new ProducerSequence(id, 0, count))));
+        long sequence = firstSequence;
+        try (Progress progress = new Progress("appending", "records", -1, SystemClock.INSTANCE)) {
+            for (LogRecord next = source.next(); next != null; next = source.next()) {
+                LogRecord record = next;
+                ProducerSequence number = producer == null ? null : new ProducerSequence(id, 0, sequence++);
+                job.append(
+                        source.line(),
+                        (int) Math.min(Integer.MAX_VALUE, record.contentBytes()),
+                        () -> number == null
+                                ? writer.append(record)
+                                : writer.append(List.of(record), AppendOptions.DEFAULT.withProducer(number)));
                 progress.step(1);
             }
-            count++;
+            job.finish();
         }
-        inFlight.drain();
-        return count;
+    }
+
+    /** Says what a failed run has stored, and how to resume it if it had started to append. */
+    private String summary(Import job, boolean started) {
+        String stored = job.describeStored("records", "stream " + name());
+        if (!started || form == RecordForm.RAW) {
+            return stored;
+        }
+        return producer == null
+                ? stored + "; " + job.describeResume()
+                : stored + "; to resume, repeat the command with the whole input and the same --producer";
     }
 
     private LogRecord marked(LogRecord record) {
@@ -136,21 +171,20 @@ final class StreamAppend extends StreamCommand.OnStream {
         return marked;
     }
 
-    private void print(long tail, long read, long known) {
-        long left = Math.min(read, known);
+    private void print(long tail, long appended, long known) {
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("stream", name());
-        result.put("records", read - left);
+        result.put("records", appended);
         result.put("tail", tail);
         if (producer != null) {
-            result.put("known", left);
+            result.put("known", known);
         }
         if (output.json()) {
             System.out.println(JsonOutput.line(result));
         } else {
-            System.err.printf("appended %,d records to %s; its tail is %d%n", read - left, name(), tail);
-            if (left > 0) {
-                System.err.printf("%,d were there already%n", left);
+            System.err.printf("appended %,d records to %s; its tail is %d%n", appended, name(), tail);
+            if (known > 0) {
+                System.err.printf("%,d were there already%n", known);
             }
         }
     }

@@ -1,10 +1,14 @@
 package io.daybook.cli;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
-import io.daybook.stream.ReadRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -19,6 +23,8 @@ import picocli.CommandLine.Option;
             "         daybook stream read numbers --from -10m --format json"
         })
 final class StreamRead extends StreamPrinter {
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+
     @Option(
             names = {"--from", "--at"},
             paramLabel = "POSITION",
@@ -48,19 +54,48 @@ final class StreamRead extends StreamPrinter {
         if (follow) {
             return follow(namespace, from);
         }
-        long tail = namespace.open(name()).join().tail().join();
+        LogStream stream = namespace.open(name()).join();
+        long tail;
+        try {
+            tail = stream.tail().join();
+        } catch (CompletionException unknownTail) {
+            // The last segment is unreadable, but those before it may be intact.
+            if (Futures.cause(unknownTail) instanceof StreamException.Unavailable
+                    && printBeforeFailure(namespace, unknownTail)) {
+                return ExitCode.OK;
+            }
+            throw unknownTail;
+        }
+        printUpTo(namespace, tail, true);
+        return ExitCode.OK;
+    }
+
+    /** Prints what is readable without knowing the tail. Returns whether that was all that --count asked for. */
+    private boolean printBeforeFailure(Namespace namespace, CompletionException unknownTail) {
+        try {
+            return printUpTo(namespace, Long.MAX_VALUE, false);
+        } catch (CompletionException unreadable) {
+            unknownTail.addSuppressed(unreadable);
+            return false;
+        }
+    }
+
+    /** Returns false if no record arrived in time and {@code keepWaiting} is false. */
+    private boolean printUpTo(Namespace namespace, long tail, boolean keepWaiting) {
         Results out = new Results(System.out);
         try (StreamReader reader = namespace.openReader(name(), from).join()) {
-            long end = count == null ? tail : count > tail ? tail : Math.min(tail, reader.offset() + count);
+            long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;
             while (reader.offset() < end) {
                 int most = (int) Math.min(10_000, end - reader.offset());
-                for (ReadRecord record :
-                        reader.next(most, 4 << 20, Duration.ofSeconds(30)).join()) {
-                    print(out, record);
+                Records records = reader.next(most, 4 << 20, READ_TIMEOUT).join();
+                if (records.isEmpty() && !keepWaiting) {
+                    return false;
                 }
+                records.forEach(record -> print(out, record));
             }
+            return true;
+        } finally {
+            out.flush(); // also after a failure: the records before it are good
         }
-        out.flush();
-        return ExitCode.OK;
     }
 }

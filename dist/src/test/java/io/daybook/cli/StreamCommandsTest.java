@@ -129,6 +129,58 @@ class StreamCommandsTest {
     }
 
     @Test
+    void aResumedImportRefusesInputThatContradictsTheStoredRecords() {
+        feed("anna,1\nbert,2\ncarl,3", "append", "cut", "--create", "--producer", "p")
+                .fine(1);
+        feed("from another writer\n", "append", "cut").fine(1);
+
+        feed("anna,1\nbert,2\ncarl,300\ndora,4\n", "append", "cut", "--producer", "p")
+                .refused(ExitCode.CONFLICT, "line 3", "offset 2", "cut off", "stored 0 records");
+        feed("anna,1\n", "append", "cut", "--producer", "p").refused(ExitCode.CONFLICT, "only 1 records");
+
+        run("truncate", "cut", "--before", "3").fine(0);
+        assertThat(feed("anna,1\nbert,2\ncarl,3\ndora,4\n", "append", "cut", "--producer", "p")
+                        .fine(3)
+                        .err())
+                .contains("cannot compare line 3", "appended 1 records");
+    }
+
+    @Test
+    void jsonInputSkipsBlankLinesAndAFailureSaysWhereToResume() {
+        String input = "\uFEFF\r\n{\"value\":\"1\"}\r\n \t\r\n\n{\"value\":\"2\"}\n{\"value\":3}\n";
+
+        feed(input, "append", "blank", "--create", "--format", "json")
+                .refused(ExitCode.REFUSED, "line 6 is not", "stored 2 records", "resume at line 6");
+    }
+
+    @Test
+    void ledgerCommandsNameTheStreamAndReadPrintsTheRecordsBeforeALostSegment() {
+        feed("1\n2\n", "append", "holed", "--create").fine(1);
+        String ledger;
+        try (Daybook daybook = Daybook.connect(uri);
+                LogWriter writer = daybook.openWriter("holed")) {
+            writer.append("3");
+            Matcher segment = Pattern.compile("\"sequence\":2,\"ledger\":(\\d+)")
+                    .matcher(run("info", "holed", "-o", "json").text());
+            assertThat(segment.find()).isTrue();
+            ledger = segment.group(1);
+
+            assertThat(Ran.daybook("ledger", "info", ledger, "-o", "json", "--metadata", uri)
+                            .text())
+                    .contains("\"stream\":\"holed\"", "\"owner\":", "\"ownerLive\":true");
+            assertThat(Ran.daybook("ledger", "delete", ledger, "--dry-run", "--metadata", uri)
+                            .err())
+                    .contains("stream holed, owner", "live writer");
+        }
+        run("force-close", "holed", "--segment", "2", "--yes").fine(0);
+
+        Ran read = run("read", "holed");
+
+        assertThat(read.code()).isEqualTo(ExitCode.FAILED);
+        assertThat(read.lines()).containsExactly("1", "2");
+    }
+
+    @Test
     void positionsAreOffsetsTimesAndCursors() {
         feed("1\n2\n3\n", "append", "places", "--create").fine(1);
         run("cursor", "set", "places", "report", "2").fine(1);

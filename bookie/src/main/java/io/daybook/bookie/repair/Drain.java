@@ -1,5 +1,6 @@
 package io.daybook.bookie.repair;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
@@ -12,6 +13,8 @@ import io.daybook.ledger.metadata.LedgersByBookie;
 import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.RepairReason;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Drain {
     private static final long MARK_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final int EXAMPLES_MAX = 5;
 
     private final RepairMarks marks;
     private final LedgersByBookie ledgers;
@@ -30,6 +34,7 @@ public final class Drain {
 
     private LedgerSet marked = new LedgerSet(); // when they were closed
     private long markedNanos;
+    private SortedMap<LedgerId, LedgerMetadata> examples = new TreeMap<>(); // of those that the last step found
 
     /** Of a bookie that is up. */
     public Drain(RepairAccess access, BookieId bookie) {
@@ -62,7 +67,7 @@ public final class Drain {
      * What is still on the bookie.
      *
      * @param ledgers that name it
-     * @param open of these, those still written to: their writers replace the bookie with their next entry, or their end comes first
+     * @param open how many of them are not closed
      * @param bytes of payload, at most, that the closed ones have
      * @param bookiesNeeded bookies that the widest of them is spread over
      * @param certain false if there are ledgers whose records cannot be read: they may be on the bookie, too
@@ -83,6 +88,34 @@ public final class Drain {
         public Left(int ledgers, int open, long bytes, int bookiesNeeded, boolean certain) {
             this(ledgers, open, bytes, bookiesNeeded, certain, null);
         }
+    }
+
+    /**
+     * A ledger that still names the bookie.
+     *
+     * @param needsWriter whether the bookie is in the ensemble of the open fragment, which only the writer may change
+     * @param obstacle why its last repair could not finish; empty if none is known
+     */
+    public record Pending(LedgerId ledger, LedgerMetadata metadata, boolean needsWriter, String obstacle) {}
+
+    /** Returns a few of the ledgers that the last {@link #step} found, to say what the drain is waiting for. */
+    public Promise<List<Pending>> pending() {
+        return Async.on(
+                loop,
+                () -> Async.map(
+                        loop,
+                        List.copyOf(examples.entrySet()),
+                        EXAMPLES_MAX,
+                        example -> marks.read(example.getKey(), loop)
+                                .thenApply(mark -> new Pending(
+                                        example.getKey(),
+                                        example.getValue(),
+                                        !example.getValue().closed()
+                                                && example.getValue()
+                                                        .lastFragment()
+                                                        .bookies()
+                                                        .contains(bookie),
+                                        mark == null ? "" : mark.obstacle()))));
     }
 
     /** The same for another bookie; what was read of the ledgers is not read again. */
@@ -113,6 +146,7 @@ public final class Drain {
             marked = new LedgerSet(); // somebody may have taken marks back
             markedNanos = loop.clock().nanos();
         }
+        examples = new TreeMap<>();
         int[] counts = {0, 0, 0};
         long[] bytes = {0};
         @Nullable LedgerId[] openOne = {null};
@@ -121,6 +155,9 @@ public final class Drain {
                         bookie,
                         (ledger, record) -> {
                             counts[0]++;
+                            if (examples.size() < EXAMPLES_MAX) {
+                                examples.put(ledger, record);
+                            }
                             if (!record.closed()) {
                                 counts[1]++;
                                 openOne[0] = ledger;
