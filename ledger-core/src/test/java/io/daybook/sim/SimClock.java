@@ -6,7 +6,8 @@ import java.time.Duration;
 
 /** A node's idea of the time: virtual time with an origin, a rate and a wall clock of its own. */
 public final class SimClock implements Clock {
-    private static final long EPOCH_MILLIS = 1_767_225_600_000L; // 2026-01-01: any fixed day serves
+    /** The true time at which every world begins: 2026-01-01. */
+    public static final long EPOCH_MILLIS = 1_767_225_600_000L;
 
     private final SimNode node;
     private final SimWorld world;
