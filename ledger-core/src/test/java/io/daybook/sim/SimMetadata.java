@@ -342,6 +342,9 @@ public final class SimMetadata {
         if (node.now() != null) {
             throw refused(MetaException.Kind.NODE_EXISTS, "cannot create %s: it exists".formatted(node.path()));
         }
+        if (mode != Mode.EPHEMERAL_SEQUENTIAL) {
+            parent.nextSequence(); // ZooKeeper counts every child that is created.
+        }
         long owner = mode == Mode.PERSISTENT ? 0 : session;
         touched.add(node);
         node.become(change, new Node(data.clone(), 0, 0, world.now() / 1_000_000, owner));

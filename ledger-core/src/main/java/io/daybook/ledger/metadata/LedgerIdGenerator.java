@@ -8,9 +8,12 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.LedgerId;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * <p>Below 2^31 − 1 the sequence number of a node in {@code idgen} is the id. Where that ends, {@code idgen-long} takes over: its {@code HOB-}
  * nodes are the high 32 bits, the sequence number inside is the low half. An id whose reply was lost is never used.
  *
+ * <p>A restore from a backup resets the sequence numbers. Bookies then call {@link #advancePast}, and so does a generator
+ * that draws a lower id than it has already returned.
+ *
  * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named and fail with {@link MetaException}.
  */
 public final class LedgerIdGenerator {
@@ -28,14 +34,22 @@ public final class LedgerIdGenerator {
     private static final String HIGH = "HOB-";
     private static final int HIGH_NODES_KEPT = 3;
     private static final int ATTEMPTS_MAX = 16; // lost replies in a row before the caller hears of it
+    private static final int SHORT_IDS_PER_CHECK = 100;
+    private static final int SKIPPED_BESIDE_LONG_IDS = 1_000;
+    private static final int SKIPPED_WITHOUT_LONG_IDS = 100_000;
+    private static final int SKIPPED_PER_WRITE = 250;
+    private static final int SKIPPED_MAX = 1_000_000;
 
     private final MetaStore store;
     private final SettledWrites writes;
     private final ClusterLayout layout;
 
-    private volatile boolean beyondShort; // never goes back: idgen-long is never removed
+    private final AtomicLong highestIssued = new AtomicLong(-1);
 
-    private volatile boolean shortKnown;
+    private volatile boolean beyondShort;
+
+    /** The first short id that was drawn after {@code idgen-long} was last found missing; -1 before that. */
+    private volatile long shortCheckedAt = -1;
 
     public LedgerIdGenerator(MetaStore store, ClusterLayout layout) {
         this.store = store;
@@ -45,25 +59,95 @@ public final class LedgerIdGenerator {
 
     /** The next id. */
     public Promise<LedgerId> next(Loop loop) {
-        return Async.on(loop, () -> {
-            if (beyondShort) {
-                return nextLong(loop);
-            }
-            if (shortKnown || !canBeLong()) {
-                return nextShort(loop);
-            }
-            return store.get(longRoot(), loop).thenCompose(node -> {
-                beyondShort = node != null;
-                shortKnown = true;
-                return node == null ? nextShort(loop) : nextLong(loop);
-            });
+        long floor = highestIssued.get();
+        return Async.on(loop, () -> draw(loop))
+                .thenCompose(id -> id.value() > floor
+                        ? loop.completed(id)
+                        : advancePast(floor, loop).thenCompose(advanced -> drawUncached(loop)))
+                .thenApply(id -> {
+                    highestIssued.accumulateAndGet(id.value(), Math::max);
+                    return id;
+                });
+    }
+
+    /**
+     * Makes all generators of the cluster, including BookKeeper's, skip {@code highest} and the ids that may have been
+     * issued after it. Where the layout has long ids, they continue in the next block of 2^32 ids.
+     *
+     * @param highest the highest id that the caller knows to be used, or -1
+     * @return a promise of the lowest id that may be issued from now on
+     */
+    public Promise<Long> advancePast(long highest, Loop loop) {
+        if (!canBeLong()) {
+            return skipShort(highest, SKIPPED_WITHOUT_LONG_IDS, loop);
+        }
+        long high = (Math.max(0, highest) >> 32) + 1;
+        // Clients that have already found idgen-long missing continue with short ids, so those are skipped as well.
+        return writes.ensure(highPath(high), loop)
+                .thenCompose(created -> skipShort(highest, SKIPPED_BESIDE_LONG_IDS, loop))
+                .thenApply(skipped -> high << 32);
+    }
+
+    private Promise<Long> skipShort(long highest, long margin, Loop loop) {
+        return sequence(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(current -> {
+            // An id that is far ahead of the counter is a long one, or was chosen by an application.
+            long from = highest - current <= SKIPPED_MAX ? highest : current;
+            return skipShortTo(Math.min(from + margin, Integer.MAX_VALUE), current, loop);
         });
     }
 
+    /** ZooKeeper's counter cannot be set, but it counts every child that is created. */
+    private Promise<Long> skipShortTo(long target, long current, Loop loop) {
+        if (current < 0 || current >= target) {
+            return loop.completed(target);
+        }
+        List<Op> operations = new ArrayList<>();
+        for (long i = 0; i < Math.min(target - current, SKIPPED_PER_WRITE); i++) {
+            operations.add(new Op.Create(shortRoot() + "/ID-skipped", EMPTY, Mode.PERSISTENT));
+            operations.add(new Op.Delete(shortRoot() + "/ID-skipped", MetaStore.ANY_VERSION));
+        }
+        return store.multi(operations, loop)
+                .thenCompose(skipped -> sequence(shortRoot(), ATTEMPTS_MAX, loop))
+                .thenCompose(next -> skipShortTo(target, next, loop));
+    }
+
+    private Promise<LedgerId> draw(Loop loop) {
+        if (beyondShort) {
+            return nextLong(loop);
+        }
+        if (!canBeLong()) {
+            return nextShort(loop);
+        }
+        long checkedAt = shortCheckedAt;
+        if (checkedAt < 0) {
+            return drawUncached(loop);
+        }
+        // Skipped ids show as a jump, so advancePast always causes a new check.
+        return nextShort(loop)
+                .thenCompose(id -> beyondShort || id.value() - checkedAt < SHORT_IDS_PER_CHECK
+                        ? loop.completed(id)
+                        : hasLongIds(loop).thenCompose(found -> found ? nextLong(loop) : checked(id, loop)));
+    }
+
+    private Promise<LedgerId> drawUncached(Loop loop) {
+        return hasLongIds(loop)
+                .thenCompose(found -> found ? nextLong(loop) : nextShort(loop).thenCompose(id -> checked(id, loop)));
+    }
+
+    private Promise<Boolean> hasLongIds(Loop loop) {
+        return store.get(longRoot(), loop).thenApply(node -> {
+            beyondShort = node != null && canBeLong();
+            return beyondShort;
+        });
+    }
+
+    private Promise<LedgerId> checked(LedgerId id, Loop loop) {
+        shortCheckedAt = id.value();
+        return loop.completed(id);
+    }
+
     private Promise<LedgerId> nextShort(Loop loop) {
-        boolean flat = layout.tree() == LedgerTree.FLAT;
-        String parent = flat ? layout.root() : layout.root() + "/idgen";
-        return sequence(parent, ATTEMPTS_MAX, loop).thenCompose(number -> {
+        return sequence(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(number -> {
             if (number >= 0 && number < Integer.MAX_VALUE) {
                 return Steps.done(loop, new LedgerId(number));
             }
@@ -168,6 +252,10 @@ public final class LedgerIdGenerator {
 
     private String highPath(long high) {
         return longRoot() + "/" + HIGH + LedgerTree.padded(high, 10);
+    }
+
+    private String shortRoot() {
+        return layout.tree() == LedgerTree.FLAT ? layout.root() : layout.root() + "/idgen";
     }
 
     private String longRoot() {

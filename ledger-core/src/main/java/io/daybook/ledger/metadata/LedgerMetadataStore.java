@@ -14,6 +14,7 @@ import io.daybook.ledger.LedgerException.MetadataFailed;
 import io.daybook.ledger.LedgerException.Outcome;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.LedgerState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,7 @@ public final class LedgerMetadataStore {
     private final LedgerIdGenerator ids;
     private final Entropy entropy;
     private final RepairHintStore hints;
+    private final long firstSession;
 
     public LedgerMetadataStore(MetaStore store, ClusterLayout layout, Entropy entropy) {
         this.store = store;
@@ -44,6 +46,7 @@ public final class LedgerMetadataStore {
         this.ids = new LedgerIdGenerator(store, layout);
         this.entropy = entropy;
         this.hints = new RepairHintStore(store, layout);
+        this.firstSession = store.sessionId();
     }
 
     /** What is noted of copies that ledgers lack, beside their records. */
@@ -100,8 +103,44 @@ public final class LedgerMetadataStore {
         return Async.on(loop, () -> translated(id, loop, "read", decoded(id, store.getLinearizable(path(id), loop))));
     }
 
-    /** Replaces the record if it still has the version that {@code next} was derived from. */
+    /**
+     * Replaces the record if it still has the version that {@code next} was derived from.
+     *
+     * <p>After a restore from a backup, the same version can belong to other content, and the same id to another
+     * ledger. Once the session has changed, the metadata is therefore read first, and {@code next} must be able to
+     * follow it. Another ledger with the same id is reported as Gone.
+     */
     public Promise<CasOutcome> compareAndSet(LedgerId id, LedgerMetadata next, int expectedVersion, Loop loop) {
+        Promise<CasOutcome> write = store.sessionId() == firstSession
+                ? write(id, next, expectedVersion, loop)
+                : readLinearizable(id, loop).thenCompose(current -> {
+                    if (current == null) {
+                        return loop.<CasOutcome>completed(new CasOutcome.Gone());
+                    }
+                    return canFollow(next, current.value())
+                            ? write(id, next, expectedVersion, loop)
+                            : loop.<CasOutcome>completed(new CasOutcome.Conflict(current));
+                });
+        return write.thenApply(outcome -> outcome instanceof CasOutcome.Conflict conflict
+                        && !sameLedger(next, conflict.current().value())
+                ? new CasOutcome.Gone()
+                : outcome);
+    }
+
+    private static boolean canFollow(LedgerMetadata next, LedgerMetadata current) {
+        return sameLedger(next, current)
+                && switch (current.state()) {
+                    case OPEN -> true;
+                    case IN_RECOVERY -> next.state() != LedgerState.OPEN;
+                    case CLOSED -> next.closed() && next.lastEntry() == current.lastEntry();
+                };
+    }
+
+    private static boolean sameLedger(LedgerMetadata one, LedgerMetadata other) {
+        return one.creationToken() == other.creationToken() || one.creationToken() == 0 || other.creationToken() == 0;
+    }
+
+    private Promise<CasOutcome> write(LedgerId id, LedgerMetadata next, int expectedVersion, Loop loop) {
         byte[] data = LedgerMetadataFormat.encode(next);
         return Async.on(
                 loop,

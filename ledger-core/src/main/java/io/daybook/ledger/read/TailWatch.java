@@ -224,11 +224,13 @@ final class TailWatch {
         if (ended != null) {
             return;
         }
-        if (found == null) {
+        // After a restore from a backup, the id may belong to another ledger, and the close may have a lower version.
+        if (found == null || found.value().creationToken() != metadata().creationToken()) {
             end(gone());
             return;
         }
-        if (found.version() <= record.version()) {
+        boolean newlyClosed = found.value().closed() && !metadata().closed();
+        if (found.version() <= record.version() && !newlyClosed) {
             return;
         }
         boolean moved = !found.value().lastFragment().equals(metadata().lastFragment());

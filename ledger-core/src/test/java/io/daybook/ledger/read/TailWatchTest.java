@@ -11,10 +11,14 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientWorld;
+import io.daybook.sim.SimMetadata;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -81,6 +85,28 @@ final class TailWatchTest {
         cluster.world.runFor(Duration.ofMinutes(1));
         Collections.sort(delays);
         return delays;
+    }
+
+    @Test
+    void seesACloseWhoseVersionWasAlreadyUsedBeforeARestore() {
+        SimWorld world = cluster.world;
+        LedgerWriter writer = world.await(cluster.client("w").create(LedgerOptions.DEFAULT));
+        SimMetadata.Backup backup = world.metadata().backup();
+        SimNode operator = world.node("operator");
+        String path = "/ledgers/00/0000/L0000";
+        for (int version = 0; version < 3; version++) {
+            byte[] same = world.metadata().node(path).data();
+            world.await(operator.metaStore().cas(path, same, version, operator.loop("main")));
+        }
+        LedgerReader reader = world.await(cluster.client("r").open(writer.ledger(), OpenOptions.DEFAULT));
+        reader.poll(0, Duration.ofMinutes(1));
+
+        world.metadata().restore(backup);
+        world.runFor(Duration.ofSeconds(1));
+        world.await(writer.close());
+        world.runFor(Duration.ofSeconds(1));
+
+        assertThat(reader.metadata().closed()).isTrue();
     }
 
     @ParameterizedTest

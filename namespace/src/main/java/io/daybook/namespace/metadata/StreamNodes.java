@@ -67,6 +67,11 @@ public final class StreamNodes implements StreamMetadataStore {
     }
 
     @Override
+    public long sessionId() {
+        return store.sessionId();
+    }
+
+    @Override
     public Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion, Loop loop) {
         Promise<Versioned<StreamMetadata>> replaced = loop.promise();
         Written written;

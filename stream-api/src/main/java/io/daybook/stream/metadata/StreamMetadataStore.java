@@ -24,6 +24,14 @@ public interface StreamMetadataStore {
     /** Writes a record if the one there has {@code expectedVersion}; completes with the record as it is then. */
     Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion, Loop loop);
 
+    /**
+     * Identifies the current session with the store. Versions of different sessions must not be compared, because the
+     * store may have been restored from a backup between them.
+     */
+    default long sessionId() {
+        return 0;
+    }
+
     /** Calls {@code changed} soon after the record changed, and perhaps without a change. */
     MetaStore.Watch watch(StreamId stream, Runnable changed, Loop loop);
 }

@@ -30,6 +30,7 @@ public final class StreamRecords {
     private final StreamId stream;
     private final Loop loop;
     private @Nullable Versioned<StreamMetadata> seen; // as last read or written here
+    private long seenSession;
 
     public StreamRecords(StreamMetadataStore store, StreamId stream, Loop loop) {
         this.store = store;
@@ -59,6 +60,16 @@ public final class StreamRecords {
         return store.watch(stream, changed, loop);
     }
 
+    /** Returns the cached metadata, unless it is from an earlier session: after a restore, its version can repeat. */
+    private @Nullable Versioned<StreamMetadata> cached() {
+        return seenSession == store.sessionId() ? seen : null;
+    }
+
+    private void cache(Versioned<StreamMetadata> metadata, long session) {
+        seen = metadata;
+        seenSession = session;
+    }
+
     /** One read or change with its repetitions. */
     private final class Run {
         private final @Nullable Mutation mutation;
@@ -77,7 +88,7 @@ public final class StreamRecords {
         }
 
         void startFromSeen(Mutation wish) {
-            Versioned<StreamMetadata> known = seen;
+            Versioned<StreamMetadata> known = cached();
             if (known == null || wish.done(known.value()) || wish.refusal(known.value()) != null) {
                 start();
             } else {
@@ -86,6 +97,7 @@ public final class StreamRecords {
         }
 
         void start() {
+            long session = store.sessionId();
             Promise<@Nullable Versioned<StreamMetadata>> read = store.readLinearizable(stream, loop);
             Futures.whenDone(read, loop, (found, failed) -> {
                 if (failed != null) {
@@ -97,9 +109,9 @@ public final class StreamRecords {
                     answer.completeExceptionally(new StreamException.Deleted(
                             Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(stream)));
                 } else {
-                    Versioned<StreamMetadata> known = seen;
+                    Versioned<StreamMetadata> known = cached();
                     if (known == null || known.version() < found.version()) { // else written since by another run
-                        seen = found;
+                        cache(found, session);
                     }
                     onRead(found);
                 }
@@ -144,10 +156,11 @@ public final class StreamRecords {
                         broken));
                 return;
             }
+            long session = store.sessionId();
             seen = null; // until the outcome is known
             Futures.whenDone(store.replace(next, found.version(), loop), loop, (written, failed) -> {
                 if (written != null) {
-                    seen = written;
+                    cache(written, session);
                     answer.complete(written.value());
                 } else if (failed instanceof MetaException meta) {
                     switch (meta.kind()) {

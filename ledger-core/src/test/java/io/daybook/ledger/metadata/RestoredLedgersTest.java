@@ -1,0 +1,117 @@
+package io.daybook.ledger.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.DigestType;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.Password;
+import io.daybook.ledger.Replication;
+import io.daybook.sim.SimMetadata;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Ledger ids and conditional writes of clients that outlive a restore from a backup. */
+final class RestoredLedgersTest {
+    private static final LedgerMetadata OPEN = LedgerMetadata.open(
+            Replication.parse("1/1/1"), DigestType.CRC32C, Password.EMPTY, List.of(new BookieId("b1")), 1, 0, Map.of());
+
+    private final SimWorld world = new SimWorld(3);
+    private final SimNode node = world.node("client");
+    private final Loop loop = node.loop("main");
+    private ClusterLayout cluster;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hierarchical", "flat"})
+    void aGeneratorNeverRepeatsItsOwnIds(String tree) {
+        init(tree);
+        LedgerIdGenerator ids = generator();
+        SimMetadata.Backup backup = world.metadata().backup();
+        long last = next(ids);
+        for (int restores = 0; restores < 2; restores++) {
+            restore(backup);
+
+            long id = next(ids);
+
+            assertThat(id).isGreaterThan(last);
+            last = id;
+        }
+    }
+
+    @Test
+    void aRunningGeneratorFollowsAnAdvanceByAnother() {
+        init("hierarchical");
+        LedgerIdGenerator running = generator();
+        next(running);
+
+        world.await(generator().advancePast(5_000, loop));
+
+        assertThat(next(running)).isEqualTo(1L << 32);
+        // BookKeeper's running clients stay with the short counter.
+        String path = world.await(
+                node.metaStore().create("/ledgers/idgen/ID-", new byte[0], MetaStore.Mode.EPHEMERAL_SEQUENTIAL, loop));
+        assertThat(Long.parseLong(path.substring(path.lastIndexOf('-') + 1))).isGreaterThan(5_000);
+    }
+
+    @Test
+    void aRepeatedVersionDoesNotReopenAClosedLedger() {
+        init("hierarchical");
+        LedgerMetadataStore writer = records();
+        NewLedger ledger = world.await(writer.create(OPEN, loop));
+        LedgerMetadata open = world.await(writer.read(ledger.id(), loop)).value();
+        SimMetadata.Backup backup = world.metadata().backup();
+        world.await(writer.compareAndSet(ledger.id(), open, 0, loop));
+        restore(backup);
+        world.await(records().compareAndSet(ledger.id(), open.withClosed(4, 40), 0, loop));
+
+        assertThat(world.await(writer.compareAndSet(ledger.id(), open, 1, loop)))
+                .isInstanceOf(CasOutcome.Conflict.class);
+        assertThat(world.await(writer.compareAndSet(ledger.id(), open.withClosed(9, 90), 1, loop)))
+                .isInstanceOf(CasOutcome.Conflict.class);
+    }
+
+    @Test
+    void aWriterDoesNotChangeAnotherLedgerWithItsId() {
+        init("hierarchical");
+        LedgerMetadataStore writer = records();
+        SimMetadata.Backup backup = world.metadata().backup();
+        LedgerId id = world.await(writer.create(OPEN, loop)).id();
+        LedgerMetadata open = world.await(writer.read(id, loop)).value();
+        restore(backup);
+        assertThat(world.await(records().create(OPEN, loop)).id()).isEqualTo(id);
+
+        assertThat(world.await(writer.compareAndSet(id, open.withClosed(9, 90), 0, loop)))
+                .isInstanceOf(CasOutcome.Gone.class);
+    }
+
+    private void init(String tree) {
+        MetadataUri uri = MetadataUri.parse("zk+" + tree + "://metadata:2181/ledgers");
+        cluster = world.await(ClusterLayout.init(node.metaStore(), uri, node.entropy(), loop));
+    }
+
+    private void restore(SimMetadata.Backup backup) {
+        world.metadata().restore(backup);
+        world.runFor(Duration.ofSeconds(1));
+    }
+
+    private LedgerIdGenerator generator() {
+        return new LedgerIdGenerator(node.metaStore(), cluster);
+    }
+
+    private LedgerMetadataStore records() {
+        return new LedgerMetadataStore(node.metaStore(), cluster, node.entropy());
+    }
+
+    private long next(LedgerIdGenerator ids) {
+        return world.await(ids.next(loop)).value();
+    }
+}

@@ -1,0 +1,43 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.daybook.namespace.Namespace;
+import io.daybook.sim.SimMetadata;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamWriter;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** A writer that outlives a restore of the metadata from a backup. */
+final class RestoredStreamRecordsTest {
+    private final StreamWorld world = new StreamWorld(23);
+
+    @Test
+    void aRepeatedVersionDoesNotLetACachedRecordOverwriteNewerMetadata() {
+        Namespace namespace = world.process("a");
+        world.await(namespace.create("s", StreamConfig.DEFAULT));
+        StreamId stream = world.await(namespace.describe("s")).id();
+        String path = world.layout().stream(stream);
+        SimMetadata metadata = world.world.metadata();
+        SimMetadata.Backup backup = metadata.backup();
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        world.await(writer.append(LogRecord.of("x")));
+        world.world.runFor(Duration.ofSeconds(5));
+        int cachedVersion = metadata.node(path).version();
+
+        world.world.node("a").pause(Duration.ofSeconds(5));
+        metadata.restore(backup);
+        while (metadata.node(path).version() < cachedVersion) {
+            world.rewrite(stream, same -> same);
+        }
+        byte[] restored = metadata.node(path).data();
+        world.world.runFor(Duration.ofSeconds(10));
+        catchThrowable(() -> world.await(writer.close()));
+
+        assertThat(metadata.node(path).data()).isEqualTo(restored);
+    }
+}
