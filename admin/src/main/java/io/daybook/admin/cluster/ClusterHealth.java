@@ -8,6 +8,8 @@ import io.daybook.admin.cluster.SlowDisks.Measure;
 import io.daybook.admin.cluster.SlowDisks.Slow;
 import io.daybook.ledger.metadata.RepairMark;
 import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.Versioned;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +33,7 @@ final class ClusterHealth {
     static List<Finding> of(ClusterState state) {
         ClusterHealth health = new ClusterHealth(state);
         health.cluster();
+        health.restoredMetadata();
         health.slowDisks();
         state.bookies().forEach(health::bookie);
         health.unseen();
@@ -61,6 +64,25 @@ final class ClusterHealth {
                                     COPIES,
                                     COPIES),
                     "Start more bookies, or free space on those that are read-only.");
+        }
+    }
+
+    private void restoredMetadata() {
+        ClusterRecords records = state.records();
+        List<Versioned<RestoreReport>> reports = records == null ? null : records.restoreReports();
+        if (reports != null) {
+            long copies =
+                    reports.stream().mapToLong(report -> report.value().count()).sum();
+            findings.add(new Finding(
+                    Severity.CRITICAL,
+                    "metadata-restored",
+                    "",
+                    "",
+                    "The metadata was restored from a backup, so garbage collection is stopped. Ledger copies that it does not account for: %d."
+                            .formatted(copies),
+                    "Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:",
+                    "daybook cluster restore-report",
+                    0));
         }
     }
 

@@ -8,9 +8,13 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.BookieAddresses;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Versioned;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the metadata store has of the cluster, but for its ledgers and for who is registered now.
@@ -19,12 +23,14 @@ import java.util.SortedMap;
  * @param lastAddresses where those that are down listened last
  * @param repairs what is done about lost copies
  * @param operations what bookies were told and still do
+ * @param restoreReports what bookies store beyond restored metadata; null unless garbage collection is stopped for that
  */
 record ClusterRecords(
         List<BookieId> known,
         SortedMap<BookieId, HostPort> lastAddresses,
         Repairs repairs,
-        List<BookieOperation> operations) {
+        List<BookieOperation> operations,
+        @Nullable List<Versioned<RestoreReport>> restoreReports) {
 
     /** Reads everything; only from {@code loop}. */
     static Promise<ClusterRecords> read(MetaStore store, ClusterLayout cluster, BookieRegistry registry, Loop loop) {
@@ -32,7 +38,10 @@ record ClusterRecords(
                 .thenCompose(known -> addresses(known, store, cluster, registry, loop)
                         .thenCompose(last -> Repairs.read(store, cluster, loop)
                                 .thenCompose(repairs -> BookieOperation.read(store, cluster, loop)
-                                        .thenApply(told -> new ClusterRecords(known, last, repairs, told)))));
+                                        .thenCombine(
+                                                new RestoreReports(store, cluster).list(loop),
+                                                (told, reports) ->
+                                                        new ClusterRecords(known, last, repairs, told, reports)))));
     }
 
     private static Promise<SortedMap<BookieId, HostPort>> addresses(

@@ -13,6 +13,7 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.Cookie;
 import io.daybook.ledger.metadata.CookieStore;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.io.IOException;
@@ -34,6 +35,18 @@ final class ClusterViewTest {
     private final Map<String, CompletableFuture<Map<String, Object>>> reports = new TreeMap<>();
     private final ClusterView view = new ClusterView(
             server.metaStore(), cluster, new BookieReports(port -> reports.get(port.host()), loop), loop);
+
+    @Test
+    void reportsRestoredMetadataUntilCollectionIsResumed() {
+        RestoreReports restore = new RestoreReports(server.metaStore(), cluster);
+        world.await(restore.stopCollection(new BookieId("b1"), loop));
+        assertThat(ClusterHealth.of(state())).anyMatch(each -> each.kind().equals("metadata-restored"));
+
+        world.await(restore.resumeCollection(world.await(restore.list(loop)), loop));
+        world.runFor(Duration.ofSeconds(5));
+
+        assertThat(ClusterHealth.of(state())).noneMatch(each -> each.kind().equals("metadata-restored"));
+    }
 
     @Test
     void aBookieThatDoesNotAnswerDelaysNobody() {

@@ -1,0 +1,105 @@
+package io.daybook.ledger.metadata;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.BookieId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The node that records that the metadata was restored from a backup, with one {@link RestoreReport} per bookie below
+ * it. While it exists, no bookie deletes a ledger. A bookie creates it, and an operator removes it. Format:
+ * docs/formats/metadata.md.
+ *
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with {@link
+ * MetaException} or {@link MalformedMetadataException}.
+ */
+public final class RestoreReports {
+    private static final int PARALLELISM = 16;
+
+    private final MetaStore store;
+    private final SettledWrites writes;
+    private final String parent;
+
+    public RestoreReports(MetaStore store, ClusterLayout layout) {
+        this.store = store;
+        this.writes = new SettledWrites(store);
+        this.parent = layout.ownRoot() + "/restored";
+    }
+
+    /** Returns whether garbage collection is stopped, by a linearizable read. */
+    public Promise<Boolean> collectionStopped(Loop loop) {
+        return store.getLinearizable(parent, loop).thenApply(node -> node != null);
+    }
+
+    /** Calls {@code changed} after collection was stopped or resumed, and sometimes without a change. */
+    public MetaStore.Watch watch(Runnable changed, Loop loop) {
+        return store.watch(parent, changed, loop);
+    }
+
+    /** Stops garbage collection in the whole cluster, and announces a report of {@code bookie}. */
+    public Promise<Void> stopCollection(BookieId bookie, Loop loop) {
+        return writes.ensure(parent, loop)
+                .thenCompose(created -> publish(new RestoreReport(bookie, false, new TreeMap<>()), loop));
+    }
+
+    /** Creates or replaces a report. Fails with NO_NODE if collection has been resumed. */
+    public Promise<Void> publish(RestoreReport report, Loop loop) {
+        String path = path(report.bookie());
+        byte[] data = report.encode();
+        return store.getLinearizable(path, loop)
+                .thenCompose(node -> node == null
+                        ? writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
+                        : writes.cas(path, data, node.version(), loop))
+                .thenCompose(outcome ->
+                        outcome instanceof WriteOutcome.Applied ? loop.<Void>completed(null) : publish(report, loop));
+    }
+
+    /** Lists the reports by bookie id; the result may be stale. Completes with null if collection is not stopped. */
+    public Promise<@Nullable List<Versioned<RestoreReport>>> list(Loop loop) {
+        return store.children(parent, loop).thenCompose(names -> {
+            if (names == null) {
+                return loop.<@Nullable List<Versioned<RestoreReport>>>completed(null);
+            }
+            List<Versioned<RestoreReport>> reports = new ArrayList<>();
+            return Async.forEach(loop, names, PARALLELISM, name -> read(new BookieId(name), reports, loop))
+                    .<@Nullable List<Versioned<RestoreReport>>>thenApply(done -> reports.stream()
+                            .sorted(Comparator.comparing(
+                                    report -> report.value().bookie()))
+                            .toList());
+        });
+    }
+
+    private Promise<Void> read(BookieId bookie, List<Versioned<RestoreReport>> into, Loop loop) {
+        return store.get(path(bookie), loop).thenAccept(node -> {
+            if (node != null) {
+                into.add(new Versioned<>(RestoreReport.decode(bookie, path(bookie), node.data()), node.version()));
+            }
+        });
+    }
+
+    /**
+     * Resumes garbage collection, which then deletes the reported ledgers.
+     *
+     * @param reviewed the result of {@link #list} that the decision is based on
+     * @return a promise that fails with BAD_VERSION, NO_NODE or NOT_EMPTY if the reports have changed since
+     */
+    public Promise<Void> resumeCollection(List<Versioned<RestoreReport>> reviewed, Loop loop) {
+        List<Op> deletions = new ArrayList<>();
+        reviewed.forEach(
+                report -> deletions.add(new Op.Delete(path(report.value().bookie()), report.version())));
+        deletions.add(new Op.Delete(parent, MetaStore.ANY_VERSION));
+        return writes.multi(deletions, parent, node -> node == null, loop);
+    }
+
+    private String path(BookieId bookie) {
+        return parent + "/" + bookie;
+    }
+}
