@@ -57,6 +57,11 @@ class IdleWriterTest {
         retire(cluster, firstBookie(cluster, writer));
         cluster.world.runFor(LATER);
         assertThat(writer.ended()).isNotDone();
+        Drain drain = cluster.drain(firstBookie(cluster, writer));
+        cluster.world.await(drain.step(false));
+        assertThat(cluster.world.await(drain.pending()))
+                .singleElement()
+                .matches(pending -> pending.ledger().equals(writer.ledger()) && pending.needsWriter());
 
         BookieId joined = cluster.join("");
         cluster.world.runFor(SOON);

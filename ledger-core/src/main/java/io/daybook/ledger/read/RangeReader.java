@@ -7,6 +7,7 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.session.ClientSettings;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ final class RangeReader {
     private final long bytesMax;
     private final ClientSettings config;
     private final int answerBytesMax;
-    private final boolean mayEndEarly;
+    private final Predicate<@Nullable LedgerException> endsRange;
     private final @Nullable LedgerEntry[] found;
     private final Promise<LedgerEntries> result;
 
@@ -34,7 +35,7 @@ final class RangeReader {
     /** Lowest entry never asked for. */
     private long nextNew;
 
-    /** Reading stops here; lowered when an unconfirmed entry is missing. */
+    /** Reading stops here; lowered when an entry after the first fails in a way that {@link #endsRange} accepts. */
     private long end;
 
     /** Entries in flight. */
@@ -49,7 +50,7 @@ final class RangeReader {
             long first,
             long last,
             long bytesMax,
-            boolean mayEndEarly,
+            Predicate<@Nullable LedgerException> endsRange,
             ClientSettings config,
             Promise<LedgerEntries> result) {
         this.replicas = replicas;
@@ -58,7 +59,7 @@ final class RangeReader {
         this.bytesMax = bytesMax;
         this.config = config;
         this.answerBytesMax = Math.min(ANSWER_BYTES_MAX, config.payloadBytesMax());
-        this.mayEndEarly = mayEndEarly;
+        this.endsRange = endsRange;
         this.found = new LedgerEntry[Math.toIntExact(last - first + 1)];
         this.result = result;
         this.nextNew = first;
@@ -77,7 +78,9 @@ final class RangeReader {
             boolean mayEndEarly,
             ClientSettings config,
             Promise<LedgerEntries> result) {
-        new RangeReader(replicas, first, last, Long.MAX_VALUE, mayEndEarly, config, result).ask();
+        Predicate<@Nullable LedgerException> endsRange =
+                failure -> mayEndEarly && failure instanceof LedgerException.NoSuchEntry;
+        new RangeReader(replicas, first, last, Long.MAX_VALUE, endsRange, config, result).ask();
     }
 
     /**
@@ -95,7 +98,15 @@ final class RangeReader {
             // not many where each needs a request of its own
             long countMax = stride == 0 ? 256 : 1 << 16;
             long fitting = Math.max(1, Math.min(countMax, bytesMax / Math.max(1, replicas.payloadBytes())));
-            new RangeReader(replicas, first, Math.min(last, first + fitting - 1), bytesMax, false, config, result)
+            // The entries before an unreadable one are delivered. The next batch starts with that entry and fails.
+            new RangeReader(
+                            replicas,
+                            first,
+                            Math.min(last, first + fitting - 1),
+                            bytesMax,
+                            failure -> true,
+                            config,
+                            result)
                     .ask();
             return;
         }
@@ -194,7 +205,7 @@ final class RangeReader {
                     gaps.add(new Gap(next, stride, Math.min(to, end)));
                 }
                 ask();
-            } else if (mayEndEarly && from > first && failure instanceof LedgerException.NoSuchEntry) {
+            } else if (from > first && endsRange.test(failure)) {
                 endBefore(from);
                 ask();
             } else {

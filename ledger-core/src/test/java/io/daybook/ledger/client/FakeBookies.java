@@ -34,6 +34,7 @@ public final class FakeBookies {
     private static final long LATENCY_NANOS = 100_000;
 
     public final Map<BookieId, Fake> fakes = new LinkedHashMap<>();
+    public boolean callsThrow;
     public long throwsFor = -1; // groups of this ledger
     public final List<ByteBuf> thrown = new ArrayList<>(); // what came in them, retained once more
 
@@ -123,6 +124,9 @@ public final class FakeBookies {
         @Override
         public <R extends Response> Promise<R> call(
                 BookieId bookie, Request request, Class<R> answer, Duration timeout) {
+            if (callsThrow) {
+                throw new IllegalStateException("planted: no call can be sent");
+            }
             Promise<R> promise = loop.promise();
             Fake fake = fake(bookie);
             fake.calls++;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.ConfigTree;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerReader;
@@ -97,6 +98,33 @@ final class RangeReaderTest {
         }
 
         assertThat(texts(await(reader.read(0, 199)))).isEqualTo(expected(0, 199));
+    }
+
+    @Test
+    void aBatchOfAStripedLedgerEndsBeforeALostEntry() {
+        LedgerReader reader = reader(3, new Replication(3, 2, 2), 20);
+        cluster.bookies
+                .fakes
+                .values()
+                .forEach(fake -> fake.forget(reader.ledger().value(), 9));
+
+        assertThat(texts(await(reader.readBatch(0, 20, 1 << 20)))).isEqualTo(expected(0, 8));
+        assertThatThrownBy(() -> await(reader.readBatch(9, 11, 1 << 20))).isInstanceOf(LedgerException.DataLost.class);
+    }
+
+    /** The simulator fails the test if an exception reaches a loop. */
+    @Test
+    void anUnexpectedExceptionEndsOnlyItsReader() {
+        LedgerReader reader = reader(3, new Replication(3, 3, 2), 20);
+        cluster.bookies.fakes.values().forEach(fake -> fake.silent = true);
+        CompletableFuture<LedgerEntries> read = reader.read(0, 0);
+        cluster.world.runFor(Duration.ofMillis(1));
+
+        cluster.bookies.callsThrow = true; // met by the timer that asks a second bookie
+
+        assertThatThrownBy(() -> await(read))
+                .isInstanceOf(LedgerException.ProtocolBroken.class)
+                .hasMessageContaining("internal error");
     }
 
     @Test
