@@ -122,16 +122,21 @@ final class DrainCommand extends OnBookie {
                 pause(access.home().loop());
                 shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
             }
-            int left = marking.join().ledgers();
+            Drain.Left left = marking.join();
             int stalled = 0;
-            while (left > 0 && stalled < STALLED_POLLS) {
-                int before = left;
+            while (left.ledgers() > 0 && !isStalled(left, stalled)) {
+                int before = left.ledgers();
                 left = poll(drain, access);
-                stalled = left < before ? 0 : stalled + 1;
-                shown = advance(progress, shown, total - left);
+                stalled = left.ledgers() < before ? 0 : stalled + 1;
+                shown = advance(progress, shown, total - left.ledgers());
             }
-            return left;
+            return left.ledgers();
         }
+    }
+
+    /** Copying a large ledger takes a while, but a live writer leaves the bookie within one poll. */
+    private static boolean isStalled(Drain.Left left, int pollsWithoutProgress) {
+        return pollsWithoutProgress >= (left.open() == left.ledgers() ? 1 : STALLED_POLLS);
     }
 
     private static long advance(Progress progress, long shown, long done) {
@@ -155,7 +160,7 @@ final class DrainCommand extends OnBookie {
                 reasons.forEach(reason -> System.err.println("  " + reason));
                 printed = reasons;
             }
-            left = poll(drain, access);
+            left = poll(drain, access).ledgers();
         }
         return left;
     }
@@ -179,10 +184,10 @@ final class DrainCommand extends OnBookie {
         return use.describe(pending.ledger()) + ": " + reason;
     }
 
-    private static int poll(Drain drain, RepairAccess access) {
+    private static Drain.Left poll(Drain drain, RepairAccess access) {
         checkRepairIsOn(access);
         pause(access.home().loop());
-        return drain.step(false).join().ledgers();
+        return drain.step(false).join();
     }
 
     private static void pause(Loop loop) {

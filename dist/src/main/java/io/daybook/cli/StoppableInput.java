@@ -1,6 +1,5 @@
 package io.daybook.cli;
 
-import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Threads;
 import java.io.IOException;
@@ -8,7 +7,6 @@ import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -25,8 +23,7 @@ final class StoppableInput extends InputStream {
     private static final long SIGNAL_GRACE_MILLIS = 100;
 
     private final InputStream source;
-    private final ExecutorService reader =
-            Executors.newSingleThreadExecutor(work -> Threads.thread("db-input", work, FailureHandler.logging()));
+    private final ExecutorService reader = Threads.singleThread("db-input");
 
     // Guarded by this.
     private CompletableFuture<Integer> currentRead = new CompletableFuture<>();

@@ -6,6 +6,7 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.client.LedgerClients;
 import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
@@ -50,7 +51,7 @@ class TakingABookieAwayTest {
     }
 
     @Test
-    void aDrainSaysWhichLedgersWaitForTheirWriters() throws Exception {
+    void aDrainSaysWhichLedgersWaitForAWriterThatIsGone() throws Exception {
         PrintStream before = System.err;
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4);
                 LedgerClient client =
@@ -63,13 +64,14 @@ class TakingABookieAwayTest {
                     .bookies()
                     .get(0)
                     .value();
+            writer.abandon();
             Heard heard = new Heard("'daybook ledger recover " + writer.ledger() + "'");
             System.setErr(new PrintStream(heard, true, StandardCharsets.UTF_8));
 
             CompletableFuture<Integer> drained = CompletableFuture.supplyAsync(() -> Main.execute(
                     "bookie", "drain", bookie, "--metadata", cluster.uri().toString()));
             heard.words.get(1, TimeUnit.MINUTES);
-            writer.close().join();
+            client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT).join().close();
 
             assertThat(drained.get(1, TimeUnit.MINUTES)).isZero();
         } finally {

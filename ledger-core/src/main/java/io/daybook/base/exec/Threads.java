@@ -1,5 +1,7 @@
 package io.daybook.base.exec;
 
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -15,6 +17,11 @@ public final class Threads {
     /** A thread, not yet started, whose uncaught exception goes to {@code failures}. */
     public static Thread thread(String name, Runnable work, FailureHandler failures) {
         return prepared(new Thread(work, name), failures);
+    }
+
+    /** Returns an executor with one daemon thread, for blocking calls that their caller may have to abandon. */
+    public static ExecutorService singleThread(String name) {
+        return Executors.newSingleThreadExecutor(work -> thread(name, work, FailureHandler.logging()));
     }
 
     private static Thread prepared(Thread thread, FailureHandler failures) {
