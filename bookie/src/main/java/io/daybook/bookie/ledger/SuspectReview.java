@@ -1,195 +1,212 @@
 package io.daybook.bookie.ledger;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
-import io.netty.buffer.ByteBuf;
+import io.daybook.ledger.metadata.LedgerSet;
+import io.daybook.ledger.metadata.LedgersByBookie;
+import io.daybook.ledger.metadata.MalformedMetadataException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the suspicion of ledgers that turn out to be whole (R82): they are sealed, and each entry that metadata places here is here and can be read. The others wait for
- * those who restore their copies.
+ * Gets this bookie's suspect ledgers repaired, and clears them afterwards (R82).
  *
- * <p>One ledger at a time, resting as long as it worked. Belongs to its loop.
+ * <p>The suspect flag on the bookie's disk is the durable statement that copies may be missing here. Each round clears
+ * the flag of every closed ledger whose entries can all be read, and requests the repair of the others. A request that
+ * gets lost, or a repair that a second loss undoes, is therefore made again without the help of an auditor. The round
+ * also reports how many ledgers remain.
+ *
+ * <p>It reviews one ledger at a time, and then rests as long as that took. Belongs to its loop.
  */
 public final class SuspectReview {
     private static final Logger LOG = LoggerFactory.getLogger(SuspectReview.class);
-    private static final Duration WAIT = Duration.ofMinutes(1);
-    private static final Duration WAIT_LONG = Duration.ofHours(1); // once there were none for a while
-    /** In vain, before it rests: what was found out just now is in memory, and the list that of the entry logs. */
-    private static final int LOOKS = 5;
+    private static final Duration INTERVAL_MIN = Duration.ofSeconds(2);
+    private static final Duration INTERVAL_MAX = Duration.ofMinutes(1);
+    private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
+    private static final int PAGE_LEDGERS = 1000;
 
-    private static final int PAGE = 1000; // ledgers
-    private static final int ENTRIES = 1000; // read at a time
-    private static final long BYTES = 1 << 20;
+    /** What the review asks of the cluster. Both methods are idempotent, and complete on the review's loop. */
+    public interface Cluster {
+        /** Asks for this bookie's copies of {@code ledger}. */
+        Promise<Void> requestRepair(LedgerId ledger);
+
+        /** Publishes the number of ledgers of which this bookie may lack copies. */
+        Promise<Void> report(long suspectLedgers);
+    }
 
     private final TieredEntryStore store;
-    private final LedgerMetadataStore records;
+    private final LedgerMetadataStore ledgers;
     private final BookieId self;
     private final Loops owners;
     private final LongConsumer trust;
+    private final Cluster cluster;
     private final Loop loop;
+    private final PeriodicTask rounds;
 
-    private int looksLeft;
-    private boolean reviewing;
-    private boolean closed;
-    private Loop.@Nullable Timer timer;
-    private int cleared;
-    private int left;
+    /** Ledgers that became suspect while this process runs. The index lists them only after the next flush. */
+    private final LedgerSet recent = new LedgerSet();
 
-    /** @param trust told of a ledger that is whole, on the loop that owns it; see {@link HostedLedger#trust} */
+    /** Ledgers in which damage was found during the current round, perhaps after the round had read that part. */
+    private LedgerSet damagedDuringRound = new LedgerSet();
+
+    /** The ledgers of which this bookie may lack copies, as of the last round. */
+    private LedgerSet incomplete = new LedgerSet();
+
+    private Duration interval = INTERVAL_MIN;
+    private boolean firstRound = true;
+    private long cleared;
+
+    /** @param trust clears the flag of a ledger, on the loop that owns it; see {@link HostedLedger#trust} */
     public SuspectReview(
             TieredEntryStore store,
-            LedgerMetadataStore records,
+            LedgerMetadataStore ledgers,
             BookieId self,
             Loops owners,
             LongConsumer trust,
+            Cluster cluster,
             Loop loop) {
         this.store = store;
-        this.records = records;
+        this.ledgers = ledgers;
         this.self = self;
         this.owners = owners;
         this.trust = trust;
+        this.cluster = cluster;
         this.loop = loop;
+        this.rounds = new PeriodicTask(loop, "the review of suspect ledgers", () -> interval, this::runRound);
     }
 
-    /** Looks every minute as long as there are such ledgers, else every hour; to be called again when there may be new ones. */
     public void start() {
-        looksLeft = LOOKS;
-        if (!reviewing) {
-            if (timer != null) {
-                timer.cancel();
-            }
-            later();
+        rounds.start(INTERVAL_MIN);
+    }
+
+    /** Adds a ledger that has just been made suspect. */
+    public void onSuspect(long ledgerId) {
+        damagedDuringRound.add(ledgerId);
+        if (!recent.contains(ledgerId)) {
+            recent.add(ledgerId);
+            interval = INTERVAL_MIN;
+            rounds.trigger();
         }
     }
 
-    private void later() {
-        reviewing = false;
-        if (!closed) {
-            timer = loop.schedule((looksLeft > 0 ? WAIT : WAIT_LONG).toNanos(), () -> {
-                reviewing = true;
-                cleared = 0;
-                left = 0;
-                page(-1);
-            });
-        }
+    /** Runs a round, and completes with the ledgers that are still suspect and whose metadata names this bookie. */
+    public Promise<List<LedgerId>> reviewNow() {
+        return rounds.runNow()
+                .thenApply(done -> incomplete.stream().mapToObj(LedgerId::new).toList());
     }
 
     public void close() {
-        closed = true;
-        if (timer != null) {
-            timer.cancel();
-        }
+        rounds.close();
     }
 
-    private void page(long after) {
-        Futures.whenDone(store.suspects(after, PAGE, loop), loop, (ids, failure) -> {
-            if (closed) {
-                return;
+    private Promise<Void> runRound() {
+        LedgerSet suspects = new LedgerSet();
+        LedgerSet remaining = new LedgerSet();
+        recent.stream().forEach(suspects::add);
+        damagedDuringRound = new LedgerSet();
+        cleared = 0;
+        interval = interval.equals(IDLE_INTERVAL) ? INTERVAL_MIN : min(interval.multipliedBy(2), INTERVAL_MAX);
+        return listSuspects(-1, suspects)
+                .thenCompose(listed -> reportNew(suspects))
+                .thenCompose(done -> Async.forEachWhile(
+                        loop,
+                        () -> suspects.stream().iterator(),
+                        1,
+                        () -> !rounds.isClosed(),
+                        (Long id) -> reviewAndRest(id, remaining)))
+                .thenCompose(done -> rounds.isClosed() ? loop.<Void>completed(null) : endRound(remaining));
+    }
+
+    private Promise<Void> listSuspects(long after, LedgerSet suspects) {
+        return store.suspects(after, PAGE_LEDGERS, loop).thenCompose(ids -> {
+            for (long id : ids) {
+                suspects.add(id);
             }
-            if (ids == null) {
-                LOG.warn("suspect ledgers cannot be listed, trying again later: {}", String.valueOf(failure));
-                later();
-            } else if (ids.length > 0) {
-                review(ids, 0);
-            } else {
-                ended();
-            }
+            return ids.length < PAGE_LEDGERS ? loop.<Void>completed(null) : listSuspects(ids[ids.length - 1], suspects);
         });
     }
 
-    private void ended() {
+    /** Reports new suspects before the review, which can take long. */
+    private Promise<Void> reportNew(LedgerSet suspects) {
+        return incomplete.isEmpty() && (!recent.isEmpty() || (firstRound && !suspects.isEmpty()))
+                ? cluster.report(suspects.stream().count())
+                : loop.completed(null);
+    }
+
+    private Promise<Void> endRound(LedgerSet remaining) {
+        damagedDuringRound.stream().forEach(remaining::add);
+        incomplete = remaining;
+        firstRound = false;
+        long count = remaining.stream().count();
         if (cleared > 0) {
-            LOG.info("{} ledgers that may have lost entries are whole again, {} are not yet", cleared, left);
+            LOG.info("{} suspect ledgers have all their entries again; {} remain suspect", cleared, count);
+            interval = INTERVAL_MIN;
         }
-        looksLeft = cleared + left > 0 ? LOOKS : Math.max(0, looksLeft - 1);
-        later();
-    }
-
-    private void review(long[] ids, int at) {
-        if (closed) {
-            return;
-        }
-        if (at == ids.length) {
-            page(ids[at - 1]);
-            return;
-        }
-        long id = ids[at];
-        long begun = loop.clock().nanos();
-        Futures.whenDone(isWhole(id), loop, (whole, failure) -> {
-            if (Boolean.TRUE.equals(whole)) {
-                cleared++;
-                owners.of(id).execute(() -> trust.accept(id));
-            } else {
-                left++;
+        return cluster.report(count).thenRun(() -> {
+            if (count == 0) {
+                interval = IDLE_INTERVAL;
             }
-            timer = loop.schedule(loop.clock().nanos() - begun, () -> review(ids, at + 1));
         });
     }
 
-    private Promise<Boolean> isWhole(long id) {
-        return records.readLinearizable(new LedgerId(id), loop).thenCompose(record -> {
-            if (record == null || !record.value().closed()) {
-                return loop.completed(false);
-            }
-            Promise<Boolean> whole = loop.promise();
-            Loop owner = owners.of(id);
-            owner.execute(() -> read(id, record.value(), 0, owner, whole));
-            return whole;
-        });
-    }
-
-    /** Reads what should be here from entry {@code from} on; on the loop that owns the ledger. */
-    private void read(long id, LedgerMetadata record, long from, Loop owner, Promise<Boolean> whole) {
-        long next = nextHere(record, from);
-        if (next < 0) {
-            loop.execute(() -> whole.complete(true));
-            return;
-        }
-        Futures.whenDone(
-                store.readBatch(id, next, ENTRIES, BYTES, owner), owner, (List<ByteBuf> found, Throwable failure) -> {
-                    if (found == null || found.isEmpty()) {
-                        loop.execute(() -> whole.complete(false));
-                    } else {
-                        found.forEach(ByteBuf::release);
-                        // as a task of its own: what is in memory is found inside the call
-                        owner.execute(() -> read(id, record, next + found.size(), owner, whole));
+    private Promise<Void> reviewAndRest(long id, LedgerSet remaining) {
+        long startNanos = loop.clock().nanos();
+        return review(id)
+                .recover(MalformedMetadataException.class, failure -> {
+                    LOG.debug("ledger={} stays suspect: {}", id, failure.getMessage());
+                    return true;
+                })
+                .thenCompose(lacksCopies -> {
+                    if (lacksCopies) {
+                        remaining.add(id);
+                    } else if (!damagedDuringRound.contains(id)) {
+                        recent.remove(id);
                     }
+                    return Async.delay(loop, Duration.ofNanos(loop.clock().nanos() - startNanos));
                 });
     }
 
-    /** The first entry from {@code from} on that metadata places on this bookie, −1 if there is none. */
-    private long nextHere(LedgerMetadata record, long from) {
-        List<Fragment> fragments = record.fragments();
-        for (int i = 0; i < fragments.size(); i++) {
-            Fragment fragment = fragments.get(i);
-            long end = i + 1 < fragments.size() ? fragments.get(i + 1).firstEntry() - 1 : record.lastEntry();
-            int slot = fragment.bookies().indexOf(self);
-            long first = Math.max(from, fragment.firstEntry());
-            for (long entry = first;
-                    slot >= 0
-                            && entry
-                                    <= Math.min(
-                                            end, first + record.replication().ensemble());
-                    entry++) {
-                if (record.replication().holds(slot, entry)) {
-                    return entry;
-                }
+    /** Completes with whether this bookie may still lack copies of the ledger. */
+    private Promise<Boolean> review(long id) {
+        Loop owner = owners.of(id);
+        return loop.adopt(Async.on(owner, () -> store.load(id, owner))).thenCompose(stored -> {
+            // The index still lists a ledger that was cleared since the last flush.
+            if (!recent.contains(id) && (stored == null || !stored.suspect())) {
+                return loop.completed(false);
             }
-        }
-        return -1;
+            return ledgers.readLinearizable(new LedgerId(id), loop)
+                    .thenCompose(found -> found == null ? loop.completed(false) : review(id, found.value(), owner));
+        });
+    }
+
+    private Promise<Boolean> review(long id, LedgerMetadata metadata, Loop owner) {
+        Promise<Boolean> complete = metadata.closed()
+                ? loop.adopt(new LocalCopies(store, id, metadata, self, owner).allReadable())
+                : loop.completed(false);
+        return complete.thenCompose(readable -> {
+            if (readable && !damagedDuringRound.contains(id)) {
+                cleared++;
+                owner.execute(() -> trust.accept(id));
+                return loop.completed(false);
+            }
+            return LedgersByBookie.names(metadata, self)
+                    ? cluster.requestRepair(new LedgerId(id)).thenApply(requested -> true)
+                    : loop.completed(false);
+        });
+    }
+
+    private static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
     }
 }

@@ -39,6 +39,7 @@ public final class AutoRecovery implements AutoCloseable {
     private @Nullable RepairAccess access; // from here on loop only
     private @Nullable AuditorElection election;
     private @Nullable Auditor auditor;
+    private @Nullable DownBookiesGauge downBookies;
     private volatile @Nullable Replicator replicator;
     private boolean closed;
 
@@ -58,7 +59,8 @@ public final class AutoRecovery implements AutoCloseable {
         this.transport = transport;
         this.loop = loop;
         this.entropy = entropy;
-        this.metrics = new RepairMetrics(metrics);
+        // A bookie that does not repair exports none of these metrics, because zeros would claim that all is well.
+        this.metrics = new RepairMetrics(config.enabled() ? metrics : new Metrics());
     }
 
     /**
@@ -84,18 +86,6 @@ public final class AutoRecovery implements AutoCloseable {
         return recovery;
     }
 
-    /** As above, with meters that nobody reads. */
-    public static AutoRecovery start(
-            RepairConfig config,
-            BookieId bookie,
-            MetadataUri cluster,
-            MetaStore store,
-            Transport transport,
-            Loop loop,
-            Entropy entropy) {
-        return start(config, bookie, cluster, store, transport, loop, entropy, new Metrics());
-    }
-
     /** What this bookie has repaired so far. */
     public RepairProgress progress() {
         Replicator working = replicator;
@@ -113,6 +103,9 @@ public final class AutoRecovery implements AutoCloseable {
             }
             if (auditor != null) {
                 auditor.close();
+            }
+            if (downBookies != null) {
+                downBookies.close();
             }
             if (election != null) {
                 Futures.whenDone(
@@ -151,6 +144,7 @@ public final class AutoRecovery implements AutoCloseable {
                         return;
                     }
                     access = opened;
+                    downBookies = new DownBookiesGauge(opened.registry(), metrics.downBookies, loop);
                     replicator = new Replicator(opened, bookie, config, entropy, metrics);
                     election = new AuditorElection(
                             opened.store(), opened.store().cluster(), bookie, loop, yes -> elected(opened, yes));

@@ -1,268 +1,205 @@
 package io.daybook.bookie.repair;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
-import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.DamagedEntries;
 import io.daybook.ledger.metadata.LedgersByBookie;
+import io.daybook.ledger.metadata.RepairMarks;
+import io.daybook.ledger.metadata.RepairReason;
 import io.daybook.ledger.session.ClientLoop;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Compares what bookies have of a ledger with what its record places on them, for people who want to be sure. Safe from any thread. */
+/**
+ * Compares the copies that bookies have of a ledger with its metadata.
+ *
+ * <p>Thread safety: all methods may be called from any thread. Promises complete on the loop of the access.
+ */
 public final class CopyAudit {
-    private final ClientLoop home;
+    /** How often a ledger with problems is checked if its metadata changes meanwhile. */
+    private static final int ATTEMPTS_MAX = 3;
+
+    private final ClientLoop client;
+    private final RepairMarks marks;
     private final Loop loop;
 
     public CopyAudit(RepairAccess access) {
-        this.home = access.home();
-        this.loop = home.loop();
+        this.client = access.home();
+        this.marks = new RepairMarks(access.store(), access.store().cluster());
+        this.loop = client.loop();
     }
 
     /**
-     * What was found of one ledger. Of a ledger that is still written only the fragments before the last are looked at.
+     * The state of one ledger's copies. The entries of an open fragment are never counted as missing, because they may
+     * not have been acknowledged.
      *
-     * @param entries that are sealed
-     * @param missing how many copies each bookie lacks; only of those that lack some
-     * @param silent bookies that do not tell, and why
+     * @param entries the number of entries in sealed fragments
+     * @param missing the number of copies that each bookie lacks, if any
+     * @param damaged the number of copies that each bookie lists but does not return intact, if any
+     * @param silent the bookies whose copies are unknown, with the reasons
+     * @param suspect those of the silent bookies that say that they may have lost entries
      */
     public record Copies(
-            LedgerId ledger, long entries, SortedMap<BookieId, Long> missing, SortedMap<BookieId, String> silent) {
+            LedgerId ledger,
+            long entries,
+            SortedMap<BookieId, Long> missing,
+            SortedMap<BookieId, Long> damaged,
+            SortedMap<BookieId, String> silent,
+            SortedSet<BookieId> suspect) {
 
         public Copies {
             missing = Collections.unmodifiableSortedMap(new TreeMap<>(missing));
+            damaged = Collections.unmodifiableSortedMap(new TreeMap<>(damaged));
             silent = Collections.unmodifiableSortedMap(new TreeMap<>(silent));
+            suspect = Collections.unmodifiableSortedSet(new TreeSet<>(suspect));
         }
 
-        /** Whether every copy is known to be there. */
+        /** Returns whether every copy is known to exist. */
         public boolean whole() {
-            return missing.isEmpty() && silent.isEmpty();
+            return missing.isEmpty() && damaged.isEmpty() && silent.isEmpty();
+        }
+
+        /** Returns the bookies that lack copies or are suspect. */
+        public Set<BookieId> incomplete() {
+            Set<BookieId> bookies = new TreeSet<>(missing.keySet());
+            bookies.addAll(suspect);
+            return bookies;
         }
     }
 
     /**
-     * Entries that may be lost with one bookie, since no other is known to have them.
+     * A range of entries without a verified copy.
      *
-     * @param last entry; −1 if the ledger is still written to, so that nobody knows
-     * @param why what keeps others from having them, or from telling
+     * @param last the last entry, or -1 for the unknown end of an open ledger
+     * @param why what the bookies responded
      */
     public record OnlyCopies(LedgerId ledger, long first, long last, String why) {}
-
-    /** Looks at one ledger; null if it was deleted. */
-    public Promise<@Nullable Copies> of(LedgerId ledger) {
-        return of(ledger, false);
-    }
-
-    /** @param partsOnly whether bookies that would list a large ledger all at once are left in peace */
-    Promise<@Nullable Copies> of(LedgerId ledger, boolean partsOnly) {
-        Promise<@Nullable Copies> copies = loop.promise();
-        loop.run(() ->
-                copies.follow(ask(ledger, null, partsOnly).thenApply(look -> look == null ? null : look.copies())));
-        return copies;
-    }
 
     /**
      * The ledgers of one bookie.
      *
-     * @param certain false if there are ledgers whose records cannot be read: they may be on the bookie, too
+     * @param certain false if the metadata of some ledgers is unreadable, so that they may be on the bookie too
      */
     public record Named(List<LedgerId> ledgers, boolean certain) {}
 
-    /** Finds the ledgers whose records name {@code bookie}. */
+    /** Compares the bookies' lists of entries, without reading entries. Completes with null for a deleted ledger. */
+    public Promise<@Nullable Copies> of(LedgerId ledger) {
+        return of(ledger, false);
+    }
+
+    /** @param partsOnly whether to skip bookies that would list a large ledger in a single response */
+    Promise<@Nullable Copies> of(LedgerId ledger, boolean partsOnly) {
+        return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).list(partsOnly), Copies::whole);
+    }
+
+    /** Reads every copy of every entry and verifies its checksum. Completes with null for a deleted ledger. */
+    public Promise<@Nullable Copies> verify(LedgerId ledger) {
+        return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).verify(), Copies::whole);
+    }
+
+    /**
+     * Finds the entries of {@code bookie} that no other bookie returns with a correct checksum. The bookie itself is not
+     * asked. Entries that are already known to be lost are left out.
+     */
+    public Promise<List<OnlyCopies>> onlyOn(BookieId bookie, LedgerId ledger) {
+        return search(ledger, bookie);
+    }
+
+    /** Finds the sealed entries that no bookie returns with a correct checksum, except those already known to be lost. */
+    public Promise<List<OnlyCopies>> unreadable(LedgerId ledger) {
+        return search(ledger, null);
+    }
+
+    /**
+     * Marks a ledger for repair if a bookie lacks copies, has damaged ones or is suspect. Bookies that are down are left
+     * to the auditor, which respects the lost-after delay.
+     *
+     * @return a promise of whether the ledger was marked
+     */
+    public Promise<Boolean> requestRepair(Copies copies) {
+        if (copies.incomplete().isEmpty() && copies.damaged().isEmpty()) {
+            return Async.on(loop, () -> loop.completed(false));
+        }
+        return Async.on(loop, () -> marks.prepare(loop))
+                .thenCompose(ready -> mark(copies.ledger(), copies.damaged().keySet(), RepairReason.DAMAGED))
+                .thenCompose(done -> mark(copies.ledger(), copies.incomplete(), RepairReason.INCOMPLETE))
+                .thenApply(done -> true);
+    }
+
+    /** Finds the ledgers whose metadata names {@code bookie}. */
     public Promise<Named> naming(BookieId bookie) {
-        Promise<Named> named = loop.promise();
-        loop.run(() -> {
-            LedgersByBookie all = new LedgersByBookie(home.metadata(), loop);
-            List<LedgerId> its = new ArrayList<>();
-            named.follow(all.refresh((ledger, record) -> {
-                        if (LedgersByBookie.names(record, bookie)) {
-                            its.add(ledger);
+        return Async.on(loop, () -> {
+            LedgersByBookie all = new LedgersByBookie(client.metadata(), loop);
+            List<LedgerId> found = new ArrayList<>();
+            return all.refresh((ledger, metadata) -> {
+                        if (LedgersByBookie.names(metadata, bookie)) {
+                            found.add(ledger);
                         }
                         return loop.completed(true);
                     })
-                    .thenApply(read -> new Named(its, !all.hasUnreadable())));
-        });
-        return named;
-    }
-
-    /** The entries of a ledger that only {@code bookie} may have, which itself is not asked; without those that were known to be lost before. */
-    public Promise<List<OnlyCopies>> onlyOn(BookieId bookie, LedgerId ledger) {
-        Promise<List<OnlyCopies>> found = loop.promise();
-        loop.run(() -> found.follow(
-                ask(ledger, bookie, false).thenApply(look -> look == null ? List.of() : look.onlyOn(bookie))));
-        return found;
-    }
-
-    private Promise<@Nullable Look> ask(LedgerId ledger, @Nullable BookieId without, boolean partsOnly) {
-        return home.metadata().read(ledger, loop).thenCompose(record -> {
-            Promise<@Nullable Look> looked = loop.promise();
-            if (record == null) {
-                looked.complete(null); // deleted
-                return looked;
-            }
-            TreeSet<BookieId> bookies = new TreeSet<>();
-            record.value().fragments().forEach(fragment -> bookies.addAll(fragment.bookies()));
-            bookies.removeIf(bookie -> bookie.equals(without));
-            ask(new Look(ledger, record.value()), bookies.iterator(), partsOnly, looked);
-            return looked;
+                    .thenApply(done -> new Named(found, !all.hasUnreadable()));
         });
     }
 
-    private void ask(Look look, Iterator<BookieId> bookies, boolean partsOnly, Promise<@Nullable Look> looked) {
-        if (!bookies.hasNext()) {
-            looked.complete(look);
-            return;
-        }
-        BookieId bookie = bookies.next();
-        Futures.whenDone(EntryList.ask(home, look.ledger, bookie, look.entries(), partsOnly), loop, (list, never) -> {
-            look.heard(bookie, list);
-            ask(look, bookies, partsOnly, looked);
-        });
-    }
-
-    /** What the bookies of a ledger told. */
-    private static final class Look {
-        private final LedgerId ledger;
-        private final LedgerMetadata record;
-        private final Map<BookieId, EntryList> held = new TreeMap<>(); // entries of those that told
-        private final TreeMap<BookieId, String> silent = new TreeMap<>(); // why the others did not
-
-        Look(LedgerId ledger, LedgerMetadata record) {
-            this.ledger = ledger;
-            this.record = record;
-        }
-
-        void heard(BookieId bookie, EntryList list) {
-            String silence = list.silence();
-            if (silence == null) {
-                held.put(bookie, list);
-            } else {
-                silent.put(bookie, silence);
-            }
-        }
-
-        /** How many entries are sealed. */
-        private long entries() {
-            return record.closed()
-                    ? record.lastEntry() + 1
-                    : record.lastFragment().firstEntry();
-        }
-
-        /** The first entry after the sealed ones of a fragment. */
-        private long end(int fragment) {
-            List<Fragment> fragments = record.fragments();
-            return fragment + 1 < fragments.size() ? fragments.get(fragment + 1).firstEntry() : entries();
-        }
-
-        Copies copies() {
-            TreeMap<BookieId, Long> missing = new TreeMap<>();
-            held.forEach((bookie, has) -> {
-                long lacks = 0;
-                for (int i = 0; i < record.fragments().size(); i++) {
-                    int slot = record.fragments().get(i).bookies().indexOf(bookie);
-                    lacks +=
-                            slot < 0 ? 0 : lacks(slot, record.fragments().get(i).firstEntry(), end(i), has);
-                }
-                if (lacks > 0) {
-                    missing.put(bookie, lacks);
-                }
+    /** Returns those of {@code bookies} that a ledger names, or may name because its metadata is unreadable. */
+    public Promise<Set<BookieId>> inUse(Set<BookieId> bookies) {
+        return Async.on(loop, () -> {
+            LedgersByBookie all = new LedgersByBookie(client.metadata(), loop);
+            return all.refresh((ledger, metadata) -> loop.completed(true)).thenApply(done -> {
+                Set<BookieId> used = new TreeSet<>(bookies);
+                used.removeIf(bookie -> !all.hasUnreadable() && !all.bookies().contains(bookie));
+                return used;
             });
-            return new Copies(ledger, entries(), missing, silent);
-        }
+        });
+    }
 
-        /** How many entries of a fragment are not where they should be. */
-        private long lacks(int slot, long first, long end, EntryList has) {
-            Replication replication = record.replication();
-            return replication.held(slot, first, end)
-                    - has.count(first, end, (from, to) -> replication.held(slot, from, to));
-        }
+    private Promise<Void> mark(LedgerId ledger, Set<BookieId> bookies, RepairReason reason) {
+        return bookies.isEmpty()
+                ? loop.completed(null)
+                : marks.renew(ledger, bookies, reason, loop.clock().millis(), loop);
+    }
 
-        List<OnlyCopies> onlyOn(BookieId bookie) {
-            List<OnlyCopies> found = new ArrayList<>();
-            SortedMap<Long, Long> lost = DamagedEntries.of(record);
-            for (int i = 0; i < record.fragments().size(); i++) {
-                Fragment fragment = record.fragments().get(i);
-                int slot = fragment.bookies().indexOf(bookie);
-                long end = slot < 0 ? 0 : end(i);
-                for (long entry = fragment.firstEntry(); entry < end; entry++) {
-                    boolean its = record.replication().holds(slot, entry) && !isIn(lost, entry);
-                    String why = its ? whyOnly(fragment, entry) : null;
-                    if (why != null) {
-                        add(found, entry, why);
-                    }
-                }
+    private Promise<List<OnlyCopies>> search(LedgerId ledger, @Nullable BookieId without) {
+        return this.<List<OnlyCopies>>check(
+                        ledger, metadata -> new CopySearch(client, ledger, metadata, without).run(), List::isEmpty)
+                .thenApply(found -> found == null ? List.of() : found);
+    }
+
+    private <T> Promise<@Nullable T> check(
+            LedgerId ledger, Function<LedgerMetadata, Promise<T>> check, Predicate<T> isClean) {
+        return Async.on(loop, () -> check(ledger, check, isClean, ATTEMPTS_MAX));
+    }
+
+    /** A ledger that is deleted or moved during the check lacks copies on its old bookies, which is not a problem. */
+    private <T> Promise<@Nullable T> check(
+            LedgerId ledger, Function<LedgerMetadata, Promise<T>> check, Predicate<T> isClean, int attempts) {
+        return client.metadata().read(ledger, loop).thenCompose(before -> {
+            if (before == null) {
+                return loop.<@Nullable T>completed(null);
             }
-            int slot = record.lastFragment().bookies().indexOf(bookie);
-            if (!record.closed() && slot >= 0 && !confirmedElsewhere(slot)) {
-                found.add(new OnlyCopies(
-                        ledger,
-                        entries(),
-                        -1,
-                        "it is still written to; close it with 'daybook ledger recover %s'".formatted(ledger)));
-            }
-            return found;
-        }
-
-        /** @param ranges last id by first id of each */
-        private static boolean isIn(SortedMap<Long, Long> ranges, long entry) {
-            return ranges.headMap(entry + 1).values().stream().anyMatch(last -> last >= entry);
-        }
-
-        /** Why no bookie but the lost one is known to have {@code entry}; null if one is. */
-        private @Nullable String whyOnly(Fragment fragment, long entry) {
-            TreeSet<String> untold = new TreeSet<>();
-            for (int i = 0; i < record.replication().writeQuorum(); i++) {
-                BookieId other = fragment.bookies().get(record.replication().slot(entry, i));
-                EntryList has = held.get(other);
-                if (has != null && has.contains(entry)) {
-                    return null;
+            return check.apply(before.value()).thenCompose(result -> {
+                if (isClean.test(result) || attempts == 1) {
+                    return loop.<@Nullable T>completed(result);
                 }
-                if (silent.containsKey(other)) {
-                    untold.add("bookie %s %s".formatted(other, silent.get(other)));
-                }
-            }
-            return untold.isEmpty() ? "no other bookie has them" : String.join(", ", untold);
-        }
-
-        private void add(List<OnlyCopies> found, long entry, String why) {
-            OnlyCopies last = found.isEmpty() ? null : found.get(found.size() - 1);
-            if (last != null && last.last() == entry - 1 && last.why().equals(why)) {
-                found.set(found.size() - 1, new OnlyCopies(ledger, last.first(), entry, why));
-            } else {
-                found.add(new OnlyCopies(ledger, entry, entry, why));
-            }
-        }
-
-        /**
-         * Whether every entry of the last fragment that was acknowledged is certainly on another bookie than the one in {@code slot}: an ack quorum had it, so
-         * fewer than that may be silent.
-         */
-        private boolean confirmedElsewhere(int slot) {
-            Replication replication = record.replication();
-            List<BookieId> bookies = record.lastFragment().bookies();
-            for (int entry = 0; entry < replication.ensemble(); entry++) {
-                int unknown = 1; // the one in the slot
-                for (int i = 0; i < replication.writeQuorum(); i++) {
-                    unknown += silent.containsKey(bookies.get(replication.slot(entry, i))) ? 1 : 0;
-                }
-                if (replication.holds(slot, entry) && unknown >= replication.ackQuorum()) {
-                    return false;
-                }
-            }
-            return true;
-        }
+                return client.metadata()
+                        .readLinearizable(ledger, loop)
+                        .thenCompose(after -> after != null && after.version() == before.version()
+                                ? loop.<@Nullable T>completed(result)
+                                : check(ledger, check, isClean, attempts - 1));
+            });
+        });
     }
 }

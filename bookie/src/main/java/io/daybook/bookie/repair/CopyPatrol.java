@@ -1,6 +1,6 @@
 package io.daybook.bookie.repair;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerId;
@@ -10,25 +10,30 @@ import io.daybook.ledger.metadata.DamagedEntries;
 import io.daybook.ledger.metadata.LedgerSet;
 import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.RepairReason;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds copies that are missing without anybody having noted it, as a program leaves them that closes a ledger and ends while a bookie is slow. Asks the bookies what they have of each closed ledger,
- * once after it was closed and then every week, one ledger at a time. Belongs to its loop.
+ * Finds missing copies that no process has reported, as when a writer closes a ledger and exits while a bookie is slow.
+ * It asks the bookies for their lists of entries, one closed ledger at a time: once after the ledger is closed, and then
+ * weekly. A bookie that is suspect for a ledger counts as lacking its copies.
+ *
+ * <p>A new auditor checks all ledgers again. It starts with the newest ones, which its predecessors are least likely to
+ * have reached. Belongs to its loop.
  */
 final class CopyPatrol {
     private static final Logger LOG = LoggerFactory.getLogger(CopyPatrol.class);
-    private static final long ROUND_NANOS = TimeUnit.DAYS.toNanos(7);
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // bookies have other things to do
+    private static final Duration ROUND = Duration.ofDays(7);
+    private static final Duration BETWEEN_LEDGERS = Duration.ofMillis(20);
 
     private final CopyAudit audit;
     private final RepairMarks marks;
     private final Loop loop;
-    private final LedgerSet waiting = new LedgerSet();
-    private LedgerSet whole = new LedgerSet(); // as seen since the round began
-    private long roundNanos;
+    private final LedgerSet pending = new LedgerSet();
+    private LedgerSet inconclusive = new LedgerSet();
+    private LedgerSet complete = new LedgerSet();
+    private long roundStartNanos;
     private boolean active;
     private boolean allowed;
     private boolean closed;
@@ -37,66 +42,82 @@ final class CopyPatrol {
         this.audit = new CopyAudit(access);
         this.marks = marks;
         this.loop = access.home().loop();
-        this.roundNanos = loop.clock().nanos();
+        this.roundStartNanos = loop.clock().nanos();
     }
 
-    /** Whether ledgers are repaired at all now. */
+    /** Sets whether repair is switched on. */
     void allow(boolean on) {
         allowed = on;
-        goOn();
+        checkNext();
     }
 
-    /** Called whenever a record is read. What is known to be lost is not looked for again. */
-    void add(LedgerId ledger, LedgerMetadata record) {
-        if (!record.closed()
-                || record.lastEntry() < 0
-                || !DamagedEntries.of(record).isEmpty()) {
+    /** Queues a ledger whose metadata was just read, unless it is open, has known losses, or was found complete. */
+    void add(LedgerId ledger, LedgerMetadata metadata) {
+        if (!metadata.closed()
+                || metadata.lastEntry() < 0
+                || !DamagedEntries.of(metadata).isEmpty()) {
             return;
         }
-        if (loop.clock().nanos() - roundNanos >= ROUND_NANOS) {
-            whole = new LedgerSet();
-            roundNanos = loop.clock().nanos();
+        if (loop.clock().nanos() - roundStartNanos >= ROUND.toNanos()) {
+            complete = new LedgerSet();
+            roundStartNanos = loop.clock().nanos();
         }
-        if (!whole.contains(ledger.value())) {
-            waiting.add(ledger.value());
-            goOn();
+        if (!complete.contains(ledger.value())) {
+            pending.add(ledger.value());
+            checkNext();
         }
+    }
+
+    /** Queues again the ledgers whose check failed, or for which a bookie did not respond. */
+    void retryInconclusive() {
+        inconclusive.stream().forEach(pending::add);
+        inconclusive = new LedgerSet();
+        checkNext();
     }
 
     void close() {
         closed = true;
     }
 
-    private void goOn() {
-        if (active || closed || !allowed || waiting.isEmpty()) {
+    private void checkNext() {
+        if (active || closed || !allowed || pending.isEmpty()) {
             return;
         }
         active = true;
-        LedgerId ledger = new LedgerId(waiting.first());
-        waiting.remove(ledger.value());
-        Promise<Boolean> look = audit.of(ledger, true).thenCompose(found -> {
-            if (found == null || found.missing().isEmpty()) {
-                return loop.completed(found == null || found.whole());
+        LedgerId ledger = new LedgerId(pending.last());
+        pending.remove(ledger.value());
+        check(ledger)
+                .exceptionally(failure -> {
+                    LOG.debug("ledger={} its copies cannot be checked now: {}", ledger, failure.getMessage());
+                    inconclusive.add(ledger.value());
+                    return null;
+                })
+                .thenCompose(done -> Async.delay(loop, BETWEEN_LEDGERS))
+                .onComplete(
+                        waited -> {
+                            active = false;
+                            checkNext();
+                        },
+                        loopEnded -> close());
+    }
+
+    private Promise<Void> check(LedgerId ledger) {
+        return audit.of(ledger, true).thenCompose(copies -> {
+            if (copies == null || copies.whole()) {
+                complete.add(ledger.value());
+                return loop.completed(null);
             }
-            LOG.warn("ledger={} lacks copies that nobody noted, by bookie: {}", ledger, found.missing());
+            if (copies.incomplete().isEmpty()) {
+                inconclusive.add(ledger.value());
+                return loop.completed(null);
+            }
+            LOG.warn("ledger={} lacks copies on bookies {} and is marked for repair", ledger, copies.incomplete());
             return marks.add(
-                            ledger,
-                            found.missing().keySet(),
-                            RepairReason.INCOMPLETE,
-                            loop.clock().millis(),
-                            loop)
-                    .thenApply(marked -> false);
-        });
-        Futures.whenDone(look, loop, (isWhole, failure) -> {
-            if (failure != null) { // it is looked at again when its record is read again
-                LOG.debug("ledger={} its copies cannot be looked for now: {}", ledger, failure.getMessage());
-            } else if (Boolean.TRUE.equals(isWhole)) {
-                whole.add(ledger.value());
-            }
-            loop.schedule(PAUSE_NANOS, () -> {
-                active = false;
-                goOn();
-            });
+                    ledger,
+                    copies.incomplete(),
+                    RepairReason.INCOMPLETE,
+                    loop.clock().millis(),
+                    loop);
         });
     }
 }

@@ -1,565 +1,239 @@
 package io.daybook.bookie.repair;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.bookie.repair.FragmentCopy.Destination;
-import io.daybook.bookie.repair.UnreadableEntries.Split;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.CasOutcome;
-import io.daybook.ledger.metadata.DamagedEntries;
-import io.daybook.ledger.metadata.RepairHintStore;
 import io.daybook.ledger.metadata.RepairLocks;
 import io.daybook.ledger.metadata.RepairMark;
 import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.RepairReason;
 import io.daybook.ledger.metadata.Versioned;
-import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.recover.RecoveryRun;
 import io.daybook.ledger.session.ClientLoop;
-import java.util.ArrayList;
-import java.util.Iterator;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
-import java.util.function.LongPredicate;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs one marked ledger, from taking its lock to giving it back: reads the record, and for each sealed fragment chooses bookies in place of those that are gone,
- * copies, and only then changes the record (R73). A bookie that is there and lacks entries gets them back. Each step can be repeated; who dies in the middle leaves
- * copies that nobody asks for, and the mark. Belongs to its loop.
+ * One attempt to repair a marked ledger: takes the lock, executes the steps of {@link RepairPlan} until one of them
+ * ends the attempt, and releases the lock (R73). Every step is idempotent. A crash leaves the mark in place, and at
+ * worst copies that no metadata refers to. Belongs to its loop.
  */
-final class LedgerRepair implements ClientLoop.Handle {
+final class LedgerRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerRepair.class);
 
-    private final LedgerId ledger;
-    private final RepairMarks marks;
-    private final RepairLocks locks;
-    private final RepairHintStore hintStore;
-    private final BookieOrderStore orders;
-    private final ClientLoop home;
-    private final Loop loop;
-    private final CopyPace pace;
-    private final int overdueVersion;
-    private final CopyListener listener;
-
-    private final Set<Long> whole = new TreeSet<>(); // sealed fragments that need nothing more, by first entry
-    private final Set<Long> apart = new TreeSet<>(); // those whose copies cannot stand further apart
-    private final SortedMap<Long, String> obstacles = new TreeMap<>(); // those that have to wait, and for what
-    private final Map<BookieId, LongPredicate> held =
-            new TreeMap<>(); // what bookies that may lack entries have; without those that do not know
-    private final Set<BookieId> staying = new TreeSet<>(); // that were to be emptied, and are not any more
-    private RepairLocks.@Nullable Lock lock;
-    private @Nullable RepairMark mark;
-    private List<RepairHint> hints = List.of();
-    private @Nullable FragmentCopy copying;
-    private Set<BookieId> replacing = Set.of(); // bookies whose copies are being made anew
-    private SortedMap<BookieId, Long> targets = new TreeMap<>(); // who gets them, and its incarnation before
-
-    /** Told of what was copied. */
-    @FunctionalInterface
-    interface CopyListener {
-        void onCopied(long entries, long bytes);
-    }
-
-    /** @param overdueVersion of the record of an unsealed ledger whose writer has had its grace (R72), −1 if none has */
-    LedgerRepair(
-            LedgerId ledger,
+    /**
+     * What all repairs of one bookie share.
+     *
+     * @param onCopied receives the number of entries and of bytes after each copy
+     */
+    record Context(
+            ClientLoop client,
             RepairMarks marks,
             RepairLocks locks,
             BookieOrderStore orders,
-            ClientLoop home,
             CopyPace pace,
-            int overdueVersion,
-            CopyListener listener) {
-        this.ledger = ledger;
-        this.marks = marks;
-        this.locks = locks;
-        this.orders = orders;
-        this.hintStore = home.metadata().hints();
-        this.home = home;
-        this.loop = home.loop();
-        this.pace = pace;
-        this.overdueVersion = overdueVersion;
-        this.listener = listener;
+            BiConsumer<Long, Long> onCopied) {}
+
+    private final Context context;
+    private final ClientLoop client;
+    private final Loop loop;
+    private final LedgerId ledger;
+    private final RepairMark mark;
+    private final RepairPlan.Request request;
+    private final FragmentRepair fragments;
+    private final RepairOutcome.@Nullable Open previous;
+
+    /** The highest entry of an open ledger at the start of this attempt. */
+    private long lastEntry = -1;
+
+    private LedgerRepair(
+            Context context,
+            RepairLocks.Lock lock,
+            RepairMark mark,
+            RepairPlan.Request request,
+            RepairOutcome.@Nullable Open previous) {
+        this.context = context;
+        this.client = context.client();
+        this.loop = client.loop();
+        this.ledger = mark.ledger();
+        this.mark = mark;
+        this.request = request;
+        this.fragments = new FragmentRepair(context, lock, request);
+        this.previous = previous;
     }
 
-    /** Begins; never fails. */
-    Promise<RepairOutcome> start() {
-        Promise<RepairOutcome> end = loop.promise();
-        home.opened(this);
-        Futures.whenDone(locks.take(ledger, loop), loop, (taken, failure) -> {
-            if (taken == null) {
-                home.left(this);
-                end.complete(failure == null ? new RepairOutcome.Busy() : blocked(failure));
-                return;
-            }
-            lock = taken;
-            Promise<RepairOutcome> work = loop.completed(true).thenCompose(begun -> look());
-            Futures.whenDone(work, loop, (outcome, broken) -> {
-                home.left(this);
-                RepairOutcome known = outcome != null ? outcome : blocked(Objects.requireNonNull(broken));
-                Futures.whenDone(locks.release(taken, loop), loop, (released, kept) -> {
-                    if (kept != null && !home.closed()) {
-                        LOG.warn("ledger={} stays locked until the session ends: {}", ledger, kept.getMessage());
-                    }
-                    end.complete(known);
-                });
-            });
-        });
-        return end;
+    /**
+     * Runs one attempt. The promise never fails: a failure is a {@link RepairOutcome.Blocked}.
+     *
+     * @param previous the outcome of the previous attempt, if that waited for the writer
+     */
+    static Promise<RepairOutcome> run(Context context, LedgerId ledger, RepairOutcome.@Nullable Open previous) {
+        Loop loop = context.client().loop();
+        return context.locks()
+                .take(ledger, loop)
+                .thenCompose(lock -> lock == null
+                        ? loop.<RepairOutcome>completed(new RepairOutcome.Busy())
+                        : runLocked(context, lock, previous)
+                                .exceptionally(LedgerRepair::blocked)
+                                .thenCompose(outcome -> release(context, lock).thenApply(released -> outcome)))
+                .exceptionally(LedgerRepair::blocked);
     }
 
     private static RepairOutcome blocked(Throwable failure) {
-        return new RepairOutcome.Blocked(String.valueOf(failure.getMessage()));
+        return new RepairOutcome.Blocked(String.valueOf(Futures.cause(failure).getMessage()));
     }
 
-    /** A bookie that has returned has its copies still. */
-    @Override
-    public void onMembership() {
-        FragmentCopy under = copying;
-        if (under != null) {
-            replacing.stream()
-                    .filter(home.candidates()::registered)
-                    .findFirst()
-                    .ifPresent(back -> under.cancel(back + " has returned"));
-        }
-    }
-
-    @Override
-    public void onClientClosed() {
-        if (copying != null) {
-            copying.cancel("the bookie that copies is being stopped");
-        }
-    }
-
-    // ---- what is to be done
-
-    private Promise<RepairOutcome> look() {
-        return marks.read(ledger, loop).thenCompose(found -> {
-            if (found == null) {
-                return done(new RepairOutcome.Unmarked());
+    private static Promise<Void> release(Context context, RepairLocks.Lock lock) {
+        return context.locks().release(lock, context.client().loop()).exceptionally(failure -> {
+            if (!context.client().closed()) {
+                LOG.warn("ledger={} stays locked until the session ends: {}", lock.ledger(), failure.getMessage());
             }
-            mark = found;
-            whole.clear();
-            apart.clear();
-            obstacles.clear();
-            held.clear();
-            staying.clear();
-            return hintStore
-                    .read(ledger, loop)
-                    .thenCompose(noted -> {
-                        hints = noted;
-                        return findStaying(found.missing().keySet().iterator());
-                    })
-                    .thenCompose(known -> judgeAnew());
+            return null;
         });
     }
 
-    /** One that takes new entries and has no other orders is not to be emptied any more; just after its start it may not have read them. */
-    private Promise<Boolean> findStaying(Iterator<BookieId> marked) {
-        while (marked.hasNext()) {
-            BookieId bookie = marked.next();
-            if (leaving(bookie) && home.candidates().writable().contains(bookie)) {
-                return orders.read(bookie, loop).thenCompose(told -> {
-                    if (!told.readOnly()) {
-                        staying.add(bookie);
-                    }
-                    return findStaying(marked);
-                });
+    private static Promise<RepairOutcome> runLocked(
+            Context context, RepairLocks.Lock lock, RepairOutcome.@Nullable Open previous) {
+        Loop loop = context.client().loop();
+        return context.marks().read(lock.ledger(), loop).thenCompose(mark -> {
+            if (mark == null) {
+                return loop.completed(new RepairOutcome.Unmarked());
             }
-        }
-        return loop.completed(true);
+            return readRequest(context, mark)
+                    .thenCompose(request -> new LedgerRepair(context, lock, mark, request, previous).start())
+                    // A mark that has changed meanwhile reports a new loss, so the repair starts again.
+                    .thenCompose(outcome -> outcome instanceof RepairOutcome.Done
+                            ? context.marks()
+                                    .done(mark, loop)
+                                    .thenCompose(removed ->
+                                            removed ? loop.completed(outcome) : runLocked(context, lock, null))
+                            : loop.completed(outcome));
+        });
     }
 
-    private Promise<RepairOutcome> judgeAnew() {
-        return home.metadata().readLinearizable(ledger, loop).thenCompose(this::judge);
-    }
-
-    private Promise<RepairOutcome> judge(@Nullable Versioned<LedgerMetadata> now) {
-        if (now == null) {
-            return settled(); // deleted: there is nothing to repair (R77)
-        }
-        LedgerMetadata record = now.value();
-        for (int i = 0; i < record.fragments().size(); i++) {
-            Fragment fragment = record.fragments().get(i);
-            if (!sealed(record, i) || obstacles.containsKey(fragment.firstEntry())) {
-                continue;
-            }
-            if (!whole.contains(fragment.firstEntry())) {
-                return repair(now, fragment, lastEntry(record, i));
-            }
-            if (!apart.contains(fragment.firstEntry())) {
-                return spread(now, fragment, lastEntry(record, i));
-            }
-        }
-        return record.closed() ? finished() : leaveToWriter(now);
-    }
-
-    /** What can be done now is done. */
-    private Promise<RepairOutcome> finished() {
-        return obstacles.isEmpty()
-                ? settled()
-                : keepMark(obstacles.values().stream().distinct().collect(Collectors.joining("; ")));
-    }
-
-    /** Notes for people {@code why} the mark stays. */
-    private Promise<RepairOutcome> keepMark(String why) {
-        return marks.explain(Objects.requireNonNull(mark), why, loop)
-                .handle((noted, failure) -> new RepairOutcome.Blocked(why));
-    }
-
-    /** Leaves {@code fragment} for another time, and goes on with the others. */
-    private Promise<RepairOutcome> leave(Versioned<LedgerMetadata> now, Fragment fragment, String why) {
-        obstacles.put(fragment.firstEntry(), why);
-        return judgeNext(now);
-    }
-
-    /** As {@link #judge}, in a task of its own: a ledger may have thousands of fragments that need nothing. */
-    private Promise<RepairOutcome> judgeNext(Versioned<LedgerMetadata> now) {
-        Promise<Boolean> turn = loop.promise();
-        loop.execute(() -> turn.complete(true));
-        return turn.thenCompose(come -> judge(now));
-    }
-
-    /** A writer has a while to replace a lost bookie (R72); as long as no other is free, it goes on without one, which a takeover would end. */
-    private Promise<RepairOutcome> leaveToWriter(Versioned<LedgerMetadata> now) {
-        Fragment written = now.value().lastFragment();
-        List<Integer> lost = IntStream.range(0, written.bookies().size())
-                .filter(slot -> gone(written.bookies().get(slot)))
-                .boxed()
+    /** Reads the hints, and finds the cancelled drains. A bookie that has just started may not know its orders yet. */
+    private static Promise<RepairPlan.Request> readRequest(Context context, RepairMark mark) {
+        ClientLoop client = context.client();
+        Loop loop = client.loop();
+        List<BookieId> leavingButWritable = mark.missing().entrySet().stream()
+                .filter(missing -> missing.getValue().contains(RepairReason.LEAVING))
+                .map(Map.Entry::getKey)
+                .filter(client.candidates().writable()::contains)
                 .toList();
-        if (lost.isEmpty()) {
-            return finished();
-        }
-        Choice choice = replacements(now.value(), written, lost, new TreeMap<>());
-        if (!choice.complete()) {
-            return keepMark("no bookie can take its writer's entries: " + choice.explained());
-        }
-        return now.version() == overdueVersion ? takeOver(now) : done(new RepairOutcome.Written(now.version()));
+        Set<BookieId> staying = new TreeSet<>();
+        return Async.forEach(
+                        loop,
+                        leavingButWritable,
+                        1,
+                        bookie -> context.orders().read(bookie, loop).thenAccept(orders -> {
+                            if (!orders.readOnly()) {
+                                staying.add(bookie);
+                            }
+                        }))
+                .thenCompose(done -> client.metadata().hints().read(mark.ledger(), loop))
+                .thenApply(hints -> new RepairPlan.Request(mark.missing(), hints, staying));
     }
 
-    /** Only what no writer and no recovery can change any more is copied or changed (R70). */
-    private static boolean sealed(LedgerMetadata record, int fragment) {
-        return record.closed() || fragment < record.fragments().size() - 1;
-    }
-
-    /** Of a sealed fragment; that all entries before the next one were confirmed is certain, whatever bookies know (R71). */
-    private static long lastEntry(LedgerMetadata record, int fragment) {
-        return fragment < record.fragments().size() - 1
-                ? record.fragments().get(fragment + 1).firstEntry() - 1
-                : record.lastEntry();
-    }
-
-    /** Whether {@code bookie} has left the register for so long that its copies count as lost. */
-    private boolean gone(BookieId bookie) {
-        return !home.candidates().registered(bookie) && marked(bookie, RepairReason.GONE);
-    }
-
-    /** Whether an operator wants the copies of {@code bookie} elsewhere; until they are, they are copied from. */
-    private boolean leaving(BookieId bookie) {
-        Set<RepairReason> reasons = Objects.requireNonNull(mark).missing().get(bookie);
-        return reasons != null && reasons.contains(RepairReason.LEAVING) && !staying.contains(bookie);
-    }
-
-    /** Stock software gives no reasons, and may give no names: then anything may be meant. */
-    private boolean marked(BookieId bookie, RepairReason reason) {
-        SortedMap<BookieId, Set<RepairReason>> missing =
-                Objects.requireNonNull(mark).missing();
-        Set<RepairReason> reasons = missing.get(bookie);
-        return reasons == null ? missing.isEmpty() : reasons.isEmpty() || reasons.contains(reason);
-    }
-
-    // ---- one fragment
-
-    /** Replaces lost bookies first, since others that only lack entries may be away. */
-    private Promise<RepairOutcome> repair(Versioned<LedgerMetadata> now, Fragment fragment, long last) {
-        List<Integer> lost = new ArrayList<>();
-        List<Integer> doubtful = new ArrayList<>();
-        for (int slot = 0; slot < fragment.bookies().size(); slot++) {
-            BookieId bookie = fragment.bookies().get(slot);
-            if (gone(bookie) || leaving(bookie)) {
-                lost.add(slot);
-            } else if (marked(bookie, RepairReason.GONE)
-                    || marked(bookie, RepairReason.INCOMPLETE)
-                    || hinted(fragment, last, slot)) {
-                doubtful.add(slot);
+    private Promise<RepairOutcome> start() {
+        return client.metadata().readLinearizable(ledger, loop).thenCompose(current -> {
+            if (current == null || current.value().closed()) {
+                return executeNext(current);
             }
-        }
-        if (!lost.isEmpty()) {
-            SortedMap<Integer, BookieId> replacements = new TreeMap<>();
-            Choice choice = replacements(now.value(), fragment, lost, replacements);
-            if (!replacements.isEmpty()) {
-                boolean all = replacements.size() == lost.size() && doubtful.isEmpty();
-                return replace(now, fragment, last, replacements, UnreadableEntries.splitting(now.value()), all);
-            }
-            obstacles.put(fragment.firstEntry(), "no bookie can take the copies: " + choice.explained());
-        }
-        LedgerMetadata record = now.value();
-        long end =
-                record.closed() ? record.lastEntry() + 1 : record.lastFragment().firstEntry();
-        return ask(fragment, end, doubtful.iterator()).thenCompose(told -> refill(now, fragment, last, doubtful));
-    }
-
-    private boolean hinted(Fragment fragment, long last, int slot) {
-        return hints.stream().anyMatch(hint -> hint.slot() == slot && hint.concerns(fragment, last));
-    }
-
-    /** Asks the bookies of {@code slots} what they have of the ledger; removes those that do not tell. */
-    private Promise<Boolean> ask(Fragment fragment, long end, Iterator<Integer> slots) {
-        if (!slots.hasNext()) {
-            return loop.completed(true);
-        }
-        BookieId bookie = fragment.bookies().get(slots.next());
-        if (held.containsKey(bookie)) {
-            return ask(fragment, end, slots);
-        }
-        return EntryList.ask(home, ledger, bookie, end, false).thenCompose(list -> {
-            if (list.silence() == null) {
-                held.put(bookie, list::contains);
-            } else if (!list.suspect()) { // one that has lost something gets everything
-                slots.remove();
-                obstacles.put(fragment.firstEntry(), "%s may lack entries: it %s".formatted(bookie, list.silence()));
-            }
-            return ask(fragment, end, slots);
+            return new CopyReader(client, ledger, current.value())
+                    .lastEntry(current.value().lastFragment().bookies())
+                    .thenCompose(found -> {
+                        lastEntry = found;
+                        return executeNext(current);
+                    });
         });
     }
 
-    /** Gives the bookies of {@code slots} what they lack. */
-    private Promise<RepairOutcome> refill(
-            Versioned<LedgerMetadata> now, Fragment fragment, long last, List<Integer> slots) {
-        SortedMap<Integer, Destination> destinations = new TreeMap<>();
-        for (int slot : slots) {
-            BookieId bookie = fragment.bookies().get(slot);
-            LongPredicate has = held.get(bookie);
-            destinations.put(
-                    slot,
-                    has == null
-                            ? new Destination(bookie, entry -> true, false)
-                            : new Destination(bookie, has.negate(), true));
+    /** @param current the ledger's metadata, or null if the ledger was deleted and needs no repair (R77) */
+    private Promise<RepairOutcome> executeNext(@Nullable Versioned<LedgerMetadata> current) {
+        if (current == null) {
+            return loop.completed(new RepairOutcome.Done());
         }
-        return copy(now, fragment, last, destinations, new TreeMap<>(), UnreadableEntries.skipping(now.value()), true);
-    }
-
-    /** @param all whether the fragment is whole then */
-    private Promise<RepairOutcome> replace(
-            Versioned<LedgerMetadata> now,
-            Fragment fragment,
-            long last,
-            SortedMap<Integer, BookieId> replacements,
-            UnreadableEntries unreadable,
-            boolean all) {
-        SortedMap<Integer, Destination> destinations = new TreeMap<>();
-        replacements.forEach((slot, bookie) -> destinations.put(slot, new Destination(bookie, entry -> true, true)));
-        return copy(now, fragment, last, destinations, replacements, unreadable, all);
-    }
-
-    /** Moves copies that stand too close to others, one slot after the other, as long as that helps. */
-    private Promise<RepairOutcome> spread(Versioned<LedgerMetadata> now, Fragment fragment, long last) {
-        boolean crowded = Objects.requireNonNull(mark).missing().values().stream()
-                .anyMatch(reasons -> reasons.contains(RepairReason.CROWDED));
-        CopySpread.Move move = crowded ? CopySpread.better(now.value().replication(), fragment, home) : null;
-        if (move == null) {
-            apart.add(fragment.firstEntry());
-            return judgeNext(now);
+        if (client.closed()) {
+            return loop.completed(new RepairOutcome.Blocked("the bookie that repairs it is stopping"));
         }
-        return replace(
-                now,
-                fragment,
-                last,
-                new TreeMap<>(Map.of(move.slot(), move.to())),
-                UnreadableEntries.refusing(now.value()),
-                false);
+        RepairPlan.Step step = RepairPlan.next(
+                current.value(), request, fragments.progress(), fragments.bookies(), isWriterInactive(current));
+        if (step instanceof RepairPlan.Replace replace) {
+            return continueAfter(fragments.replace(current, replace));
+        }
+        if (step instanceof RepairPlan.Refill refill) {
+            return continueAfter(fragments.refill(current, refill));
+        }
+        if (step instanceof RepairPlan.RefillOpen refill) {
+            long refilled = previous != null && previous.markVersion() == mark.version() ? previous.lastEntry() : -1;
+            return continueAfter(fragments.refillOpen(current, refill, refilled, lastEntry));
+        }
+        if (step instanceof RepairPlan.Spread spread) {
+            return continueAfter(fragments.spread(current, spread));
+        }
+        if (step instanceof RepairPlan.TakeOver) {
+            LOG.info("ledger={} is taken over: it needs repair, and its writer is inactive", ledger);
+            return RecoveryRun.start(ledger, current, current.value().password(), client)
+                    .thenCompose(recovered -> {
+                        fragments.onClosed(current.value().lastFragment());
+                        return executeNext(recovered.record());
+                    });
+        }
+        if (step instanceof RepairPlan.WaitForWriter wait) {
+            return keepMark(
+                    wait.reason(),
+                    new RepairOutcome.Open(mark.version(), current.version(), lastEntry, wait.thenTakeOver()));
+        }
+        if (step instanceof RepairPlan.Blocked blocked) {
+            return keepMark(blocked.reason(), new RepairOutcome.Blocked(blocked.reason()));
+        }
+        return forgetHints(current.value()).thenApply(done -> new RepairOutcome.Done());
     }
 
-    private Promise<RepairOutcome> copy(
-            Versioned<LedgerMetadata> now,
-            Fragment fragment,
-            long last,
-            SortedMap<Integer, Destination> destinations,
-            SortedMap<Integer, BookieId> replacements,
-            UnreadableEntries unreadable,
-            boolean all) {
-        replacing = new TreeSet<>();
-        replacements.keySet().stream()
-                .map(fragment.bookies()::get)
-                .filter(this::gone)
-                .forEach(replacing::add);
-        return locks.incarnations(replacements.values(), loop).thenCompose(known -> {
-            targets = known;
-            FragmentCopy copy = new FragmentCopy(
-                    ledger, now.value(), fragment, last, destinations, this::gone, unreadable, home, pace);
-            return run(copy, copied -> onCopied(now, fragment, last, replacements, all, copied));
+    /** Plans the next step in a new task, because thousands of steps in a row may complete without any I/O. */
+    private Promise<RepairOutcome> continueAfter(Promise<@Nullable Versioned<LedgerMetadata>> step) {
+        return step.thenCompose(
+                current -> Async.delay(loop, Duration.ZERO).thenCompose(yielded -> executeNext(current)));
+    }
+
+    private boolean isWriterInactive(Versioned<LedgerMetadata> current) {
+        return previous != null
+                && previous.inGracePeriod()
+                && previous.metadataVersion() == current.version()
+                && previous.lastEntry() >= lastEntry;
+    }
+
+    /** Stores the reason for operators. The outcome does not depend on that write. */
+    private Promise<RepairOutcome> keepMark(String reason, RepairOutcome outcome) {
+        return context.marks().explain(mark, reason, loop).handle((done, failure) -> {
+            if (failure != null) {
+                LOG.debug("ledger={} the obstacle to its repair cannot be stored: {}", ledger, failure.getMessage());
+            }
+            return outcome;
         });
     }
 
-    /** Bookies neither deliver nor take entries of a deleted ledger: that is no loss and no fault of theirs, and {@code next} does not hear of it. */
-    private Promise<RepairOutcome> run(FragmentCopy copy, Function<FragmentCopy.Result, Promise<RepairOutcome>> next) {
-        copying = copy;
-        return copy.start().thenCompose(copied -> {
-            copying = null;
-            listener.onCopied(copied.entries(), copied.bytes());
-            return copied.complete() || home.closed()
-                    ? next.apply(copied)
-                    : home.metadata()
-                            .readLinearizable(ledger, loop)
-                            .thenCompose(found -> found == null ? settled() : next.apply(copied));
-        });
-    }
-
-    private Promise<RepairOutcome> onCopied(
-            Versioned<LedgerMetadata> now,
-            Fragment fragment,
-            long last,
-            SortedMap<Integer, BookieId> replacements,
-            boolean all,
-            FragmentCopy.Result copied) {
-        if (!copied.lost().isEmpty()) {
-            LOG.error(
-                    "ledger={} entries that were confirmed are on none of their bookies any more: {}",
-                    ledger,
-                    copied.lost());
-        }
-        if (copied.obstacle() == null) {
-            Split split = copied.unreadable().split(fragment, last, replacements);
-            return commit(now, fragment, split, replacements, copied, all);
-        }
-        if (copied.refusing() != null) {
-            home.quarantine().admit(copied.refusing(), copied.obstacle());
-        }
-        if (home.closed()) {
-            return done(new RepairOutcome.Blocked(copied.obstacle()));
-        }
-        return replacing.stream().anyMatch(home.candidates()::registered)
-                ? judgeAnew() // a bookie has returned
-                : leave(now, fragment, copied.obstacle());
-    }
-
-    /** Chooses for all lost slots, or if there are too few bookies for the first that one can be found for. */
-    private Choice replacements(
-            LedgerMetadata record, Fragment fragment, List<Integer> lost, SortedMap<Integer, BookieId> chosen) {
-        Choice all = home.replacements(record.replication(), fragment.bookies(), lost);
-        if (all.complete()) {
-            for (int i = 0; i < lost.size(); i++) {
-                chosen.put(lost.get(i), all.bookies().get(i));
-            }
-            return all;
-        }
-        for (int slot : lost) {
-            Choice one = home.replacements(record.replication(), fragment.bookies(), List.of(slot));
-            if (one.complete()) {
-                chosen.put(slot, one.bookies().get(0));
-                return one;
-            }
-        }
-        return all;
-    }
-
-    // ---- the record
-
-    /**
-     * Puts the new bookies into the record once they have everything; one write, which fails if the lock is lost (R73, R74). What nobody has any more is noted
-     * as damage, and the ledger keeps its end; what cannot be read now keeps its bookies (R75).
-     */
-    private Promise<RepairOutcome> commit(
-            Versioned<LedgerMetadata> now,
-            Fragment fragment,
-            Split split,
-            SortedMap<Integer, BookieId> replacements,
-            FragmentCopy.Result copied,
-            boolean all) {
-        LedgerMetadata next = DamagedEntries.note(
-                replaced(now.value(), fragment, split.pieces()), copied.lost().lastByFirst());
-        if (next == now.value()) {
-            onSplit(split, copied.unreadable(), true);
-            return judgeNext(now);
-        }
-        return locks.compareAndSet(Objects.requireNonNull(lock), next, now.version(), targets, loop)
-                .thenCompose(outcome -> {
-                    if (outcome instanceof CasOutcome.Applied applied) {
-                        held.keySet().removeAll(replacements.values()); // they have more now
-                        LOG.info(
-                                "ledger={} entry={} copies of {} are on {} now",
-                                ledger,
-                                fragment.firstEntry(),
-                                replacements.keySet().stream()
-                                        .map(fragment.bookies()::get)
-                                        .toList(),
-                                replacements.values());
-                        onSplit(split, copied.unreadable(), all);
-                        return judge(applied.written());
-                    }
-                    if (outcome instanceof CasOutcome.Conflict conflict) {
-                        return conflict.current().value().fragments().contains(fragment)
-                                ? commit(
-                                        conflict.current(),
-                                        fragment,
-                                        split,
-                                        replacements,
-                                        copied,
-                                        all) // something else changed
-                                : judge(conflict.current());
-                    }
-                    return judge(null);
-                });
-    }
-
-    /** @param all whether nothing else is to be done for the pieces that do not wait */
-    private void onSplit(Split split, UnreadableEntries unreadable, boolean all) {
-        for (Fragment piece : split.pieces()) {
-            if (split.waiting().contains(piece)) {
-                obstacles.put(piece.firstEntry(), unreadable.words());
-            } else if (all) {
-                whole.add(piece.firstEntry());
-            }
-        }
-    }
-
-    /** {@code record} with {@code pieces} in place of a sealed fragment; the very same if that changes nothing. */
-    private static LedgerMetadata replaced(LedgerMetadata record, Fragment fragment, List<Fragment> pieces) {
-        if (pieces.equals(List.of(fragment))) {
-            return record;
-        }
-        return record.withFragments(record.fragments().stream()
-                .flatMap(each -> each.equals(fragment) ? pieces.stream() : Stream.of(each))
-                .toList());
-    }
-
-    // ---- the ends
-
-    /** Its writer has not replaced the lost bookie: the ledger is sealed in its place, and repaired like others. */
-    private Promise<RepairOutcome> takeOver(Versioned<LedgerMetadata> now) {
-        LOG.info("ledger={} is taken over: its writer has not replaced a bookie that is gone", ledger);
-        return RecoveryRun.start(ledger, now, now.value().password(), home)
-                .thenCompose(recovered -> judge(recovered.record()));
-    }
-
-    /** Takes back the mark, and the hints that were worked off. */
-    private Promise<RepairOutcome> settled() {
-        List<RepairHint> handled =
-                hints.stream().filter(hint -> whole.contains(hint.fragment())).toList();
-        return (handled.isEmpty() ? loop.<Void>completed(null) : hintStore.forget(ledger, handled, loop))
-                .thenCompose(forgotten -> marks.done(Objects.requireNonNull(mark), loop))
-                .thenCompose(removed -> removed ? done(new RepairOutcome.Done()) : look());
-    }
-
-    private Promise<RepairOutcome> done(RepairOutcome outcome) {
-        return loop.completed(outcome);
+    /** Removes the hints about sealed fragments, all of which have their copies now. */
+    private Promise<Void> forgetHints(LedgerMetadata metadata) {
+        List<RepairHint> handled = request.hints().stream()
+                .filter(hint -> metadata.closed()
+                        || hint.fragment() < metadata.lastFragment().firstEntry())
+                .toList();
+        return handled.isEmpty()
+                ? loop.completed(null)
+                : client.metadata().hints().forget(ledger, handled, loop);
     }
 }

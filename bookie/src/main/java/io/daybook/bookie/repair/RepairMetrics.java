@@ -7,6 +7,7 @@ import io.daybook.base.metrics.Metrics;
 /** What a bookie's part in repairs measures. Written by the loop that repairs. */
 final class RepairMetrics {
     final Gauge marked;
+    final Gauge downBookies;
     final Counter ledgers;
     final Counter entries;
     final Counter bytes;
@@ -15,6 +16,7 @@ final class RepairMetrics {
 
     RepairMetrics(Metrics metrics) {
         marked = metrics.gauge("daybook.repair.marked.ledgers");
+        downBookies = metrics.gauge("daybook.repair.down.bookies");
         ledgers = metrics.counter("daybook.repair.repaired.ledgers");
         entries = metrics.counter("daybook.repair.copied.entries");
         bytes = metrics.counter("daybook.repair.copied.bytes");

@@ -1,20 +1,27 @@
 package io.daybook.bookie.repair;
 
-/** What the work on one marked ledger came to. */
+/** The result of one attempt to repair a marked ledger. */
 sealed interface RepairOutcome {
 
-    /** The mark is gone: the ledger has its copies, or is gone itself. */
+    /** The mark was removed: the ledger has all its copies, or was deleted. */
     record Done() implements RepairOutcome {}
 
-    /** There is no mark: somebody else has done it, or is about to make one. */
+    /** There is no mark: another bookie has finished the repair, or the mark is still being created. */
     record Unmarked() implements RepairOutcome {}
 
-    /** Somebody else repairs it. */
+    /** Another bookie holds the lock. */
     record Busy() implements RepairOutcome {}
 
-    /** It is being written to by somebody who may replace the lost bookie; if the record is the same after the grace, it is to be taken over (R72). */
-    record Written(int version) implements RepairOutcome {}
+    /**
+     * The remaining work needs the writer to seal the open fragment. The next attempt receives this value.
+     *
+     * @param markVersion the version of the mark that this attempt worked on
+     * @param metadataVersion the version of the ledger's metadata
+     * @param lastEntry the highest entry on any bookie; suspect bookies have been refilled up to it
+     * @param inGracePeriod whether the next attempt takes the ledger over if neither metadata nor entries have changed
+     */
+    record Open(int markVersion, int metadataVersion, long lastEntry, boolean inGracePeriod) implements RepairOutcome {}
 
-    /** Try again later. */
+    /** The attempt failed, and is repeated after a backoff. */
     record Blocked(String why) implements RepairOutcome {}
 }

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Works off the marks: several ledgers at once, those with the fewest copies left first (R76). Each bookie has one, and they keep out of each other's way by locks. Belongs to its
- * loop.
+ * Repairs marked ledgers, several concurrently, and those with the fewest remaining copies first (R76). Every bookie has
+ * one; locks keep them from repairing the same ledger. Its queue and backoffs are derived from the marks, so a restart
+ * loses no work. Belongs to its loop.
  */
 final class Replicator {
     private static final Logger LOG = LoggerFactory.getLogger(Replicator.class);
@@ -46,13 +47,10 @@ final class Replicator {
     private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
     private final RepairMarks marks;
-    private final RepairLocks locks;
-    private final BookieOrderStore orders;
+    private final LedgerRepair.Context context;
     private final RepairSwitch power;
-    private final ClientLoop home;
     private final Loop loop;
     private final MarkOrder order;
-    private final CopyPace pace;
     private final RepairMetrics metrics;
     private final List<MetaStore.Watch> watches;
     private final Map<LedgerId, Pause> pauses = new TreeMap<>();
@@ -69,23 +67,27 @@ final class Replicator {
     private boolean closed;
 
     /**
-     * Why a ledger is left alone for a while.
+     * Postpones the next attempt for a ledger.
      *
-     * @param nanos how long, from when it was decided
-     * @param version of the record whose writer has its grace, −1 if it is another reason
+     * @param nanos the length of the backoff
+     * @param open the outcome of the last attempt if that waited for the writer, otherwise null
      */
-    private record Pause(long untilNanos, long nanos, int version) {}
+    private record Pause(long untilNanos, long nanos, RepairOutcome.@Nullable Open open) {}
 
     Replicator(RepairAccess access, BookieId bookie, RepairConfig config, Entropy entropy, RepairMetrics metrics) {
-        this.home = access.home();
+        ClientLoop home = access.home();
         this.loop = home.loop();
         this.metrics = metrics;
         this.order = new MarkOrder(home, entropy);
         this.marks = new RepairMarks(access.store(), access.store().cluster());
-        this.locks = new RepairLocks(access.store(), access.store().cluster(), bookie);
-        this.orders = new BookieOrderStore(access.store(), access.store().cluster());
         this.power = new RepairSwitch(access.store(), access.store().cluster());
-        this.pace = new CopyPace(config.copyRate(), loop);
+        this.context = new LedgerRepair.Context(
+                home,
+                marks,
+                new RepairLocks(access.store(), access.store().cluster(), bookie),
+                new BookieOrderStore(access.store(), access.store().cluster()),
+                new CopyPace(config.copyRate(), loop),
+                this::onCopied);
         this.watches = List.of(
                 marks.watch(this::onMarks, loop),
                 power.watch(this::look, loop),
@@ -116,7 +118,7 @@ final class Replicator {
 
     /** What was in the way may have gone. */
     private void onMembership() {
-        pauses.values().removeIf(pause -> pause.version() < 0);
+        pauses.values().removeIf(pause -> pause.open() == null);
         order.onMembership();
         reasons.forget();
         look();
@@ -135,7 +137,11 @@ final class Replicator {
         looking = true;
         again = false;
         Promise<List<LedgerId>> urgent = power.on(loop)
-                .thenCompose(on -> on ? marks.list(loop).thenCompose(this::mostUrgent) : loop.completed(List.of()));
+                .thenCompose(on -> marks.list(loop).thenCompose(marked -> {
+                    metrics.marked.set(marked.size());
+                    emptyLooks = marked.isEmpty() || !on ? emptyLooks + 1 : 0;
+                    return on ? mostUrgent(marked) : loop.completed(List.of());
+                }));
         Futures.whenDone(urgent, loop, (ledgers, failure) -> {
             looking = false;
             if (failure != null) {
@@ -149,8 +155,6 @@ final class Replicator {
     }
 
     private Promise<List<LedgerId>> mostUrgent(List<LedgerId> marked) {
-        metrics.marked.set(marked.size());
-        emptyLooks = marked.isEmpty() ? emptyLooks + 1 : 0;
         pauses.keySet().retainAll(new TreeSet<>(marked));
         long now = loop.clock().nanos();
         List<LedgerId> due = marked.stream()
@@ -191,33 +195,40 @@ final class Replicator {
     private void repair(LedgerId ledger) {
         active.add(ledger);
         Pause before = pauses.get(ledger);
-        int overdue = before == null ? -1 : before.version();
-        LedgerRepair repair = new LedgerRepair(ledger, marks, locks, orders, home, pace, overdue, (entries, bytes) -> {
-            progress = progress.plusCopies(entries, bytes);
-            metrics.entries.add(entries);
-            metrics.bytes.add(bytes);
-        });
-        Futures.whenDone(repair.start(), loop, (outcome, never) -> {
-            active.remove(ledger);
-            if (outcome instanceof RepairOutcome.Written written) {
-                pause(ledger, GRACE_NANOS, written.version());
-            } else if (outcome instanceof RepairOutcome.Blocked blocked) {
-                onBlocked(ledger, before, blocked.why());
-            } else if (outcome instanceof RepairOutcome.Unmarked && before == null) {
-                pause(ledger, PAUSE_NANOS_MIN, -1);
-            } else {
-                pauses.remove(ledger);
-                if (outcome instanceof RepairOutcome.Unmarked) {
-                    tidy(ledger);
-                }
-                if (outcome instanceof RepairOutcome.Done) {
-                    progress = progress.plusLedger();
-                    metrics.ledgers.increment();
-                    again = true; // there may be more than were looked at
-                }
-            }
-            fill();
-        });
+        Futures.whenDone(
+                LedgerRepair.run(context, ledger, before == null ? null : before.open()), loop, (outcome, never) -> {
+                    active.remove(ledger);
+                    if (outcome != null) {
+                        onOutcome(ledger, before, outcome);
+                    }
+                    fill();
+                });
+    }
+
+    private void onCopied(long entries, long bytes) {
+        progress = progress.plusCopies(entries, bytes);
+        metrics.entries.add(entries);
+        metrics.bytes.add(bytes);
+    }
+
+    /** After {@link RepairOutcome.Busy} the previous pause stays, so that a writer's grace period does not restart. */
+    private void onOutcome(LedgerId ledger, @Nullable Pause before, RepairOutcome outcome) {
+        if (outcome instanceof RepairOutcome.Open open) {
+            pause(ledger, open.inGracePeriod() || before != null ? GRACE_NANOS : PAUSE_NANOS_MIN, open);
+        } else if (outcome instanceof RepairOutcome.Blocked blocked) {
+            onBlocked(ledger, before, blocked.why());
+        } else if (outcome instanceof RepairOutcome.Unmarked && before == null) {
+            pause(ledger, PAUSE_NANOS_MIN, null);
+        } else if (outcome instanceof RepairOutcome.Unmarked) {
+            pauses.remove(ledger);
+            tidy(ledger);
+        } else if (outcome instanceof RepairOutcome.Done) {
+            pauses.remove(ledger);
+            progress = progress.plusLedger();
+            metrics.ledgers.increment();
+            // There may be more marks than were queued.
+            again = true;
+        }
     }
 
     /** Its folder has been empty for a while, so nobody is about to put a mark there. */
@@ -231,16 +242,16 @@ final class Replicator {
 
     private void onBlocked(LedgerId ledger, @Nullable Pause before, String why) {
         metrics.failures.increment();
-        long nanos = before == null || before.version() >= 0
+        long nanos = before == null || before.open() != null
                 ? PAUSE_NANOS_MIN
                 : Math.min(PAUSE_NANOS_MAX, before.nanos() * 2);
         if (nanos == PAUSE_NANOS_MIN && !closed && reasons.isNew(why)) {
             LOG.warn("ledger={} cannot be repaired now: {} ('daybook cluster audit' names all that wait)", ledger, why);
         }
-        pause(ledger, nanos, -1);
+        pause(ledger, nanos, null);
     }
 
-    private void pause(LedgerId ledger, long nanos, int version) {
-        pauses.put(ledger, new Pause(loop.clock().nanos() + nanos, nanos, version));
+    private void pause(LedgerId ledger, long nanos, RepairOutcome.@Nullable Open open) {
+        pauses.put(ledger, new Pause(loop.clock().nanos() + nanos, nanos, open));
     }
 }

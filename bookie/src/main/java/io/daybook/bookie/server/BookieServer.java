@@ -71,7 +71,7 @@ public final class BookieServer {
     private static final Duration LAST_RENEWAL = Duration.ofSeconds(5);
     /** R24 holds here, also for negatives; a loss raises the incarnation (R79); deletions are remembered (R65). */
     private static final String FEATURES =
-            "durable-fence,incarnation,tombstone,group-add,striped-batch-read,entry-list-range";
+            "durable-fence,incarnation,tombstone,group-add,striped-batch-read,entry-list-range,suspect-report,scrub";
 
     private final BookieConfig config;
     private final BookieSeams seams;
@@ -300,7 +300,15 @@ public final class BookieServer {
                 access);
         dispatcher = requests;
         Upkeep tasks = new Upkeep(
-                config.gc(), id(), same, opened, records, requests, seams, on -> readOnly(Reason.ORDERED, on));
+                config.gc(),
+                id(),
+                identity.incarnation(),
+                same,
+                opened,
+                records,
+                requests,
+                seams,
+                on -> readOnly(Reason.ORDERED, on));
         upkeep = tasks;
         countFailedDirectories();
         // before it registers, it has to know whether it takes new entries: clients choose it for new ledgers at once

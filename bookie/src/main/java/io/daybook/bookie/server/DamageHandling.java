@@ -1,7 +1,7 @@
 package io.daybook.bookie.server;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.bookie.ledger.SuspectReview;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a bookie does about a ledger whose entries are damaged on its disk: it says no more of an entry that it is absent, and asks for copies where it asks for
- * all repairs (R84). What it has stays, and is served where it can be read. Belongs to the control loop.
+ * Handles a ledger with damaged entries on this bookie's disk (R84). The ledger becomes suspect, so that the bookie no
+ * longer reports entries as absent, and its repair is requested. Readable entries are still served. Belongs to the
+ * control loop.
  */
 final class DamageHandling {
     private static final Logger LOG = LoggerFactory.getLogger(DamageHandling.class);
@@ -23,30 +24,36 @@ final class DamageHandling {
     private final BookieId self;
     private final LedgerMetadataStore records;
     private final RequestDispatcher ledgers;
+    private final SuspectReview review;
     private final Loop control;
 
-    DamageHandling(BookieId self, LedgerMetadataStore records, RequestDispatcher ledgers, Loop control) {
+    DamageHandling(
+            BookieId self, LedgerMetadataStore records, RequestDispatcher ledgers, SuspectReview review, Loop control) {
+        this.review = review;
         this.self = self;
         this.records = records;
         this.ledgers = ledgers;
         this.control = control;
     }
 
-    /** Safe from any loop. */
-    void found(long ledgerId) {
+    /** Makes a ledger suspect. The review requests its repair unless all its entries turn out to be readable. */
+    void suspect(long ledgerId) {
         ledgers.distrust(ledgerId);
+        review.onSuspect(ledgerId);
+    }
+
+    /** Also leaves repair hints, which tell the ledger's users which copies are affected. */
+    void found(long ledgerId) {
+        suspect(ledgerId);
         LedgerId id = new LedgerId(ledgerId);
-        control.execute(() -> Futures.whenDone(
-                records.read(id, control)
-                        .thenCompose(record -> record == null
-                                ? control.<Void>completed(null)
-                                : records.hints().add(id, hints(record.value()), control)),
-                control,
-                (noted, failure) -> {
-                    if (failure != null) {
-                        LOG.warn("copies of a damaged ledger could not be asked for ledger={}", id, failure);
-                    }
-                }));
+        records.read(id, control)
+                .thenCompose(metadata -> metadata == null
+                        ? control.<Void>completed(null)
+                        : records.hints().add(id, hints(metadata.value()), control))
+                .onComplete(
+                        done -> {},
+                        failure ->
+                                LOG.warn("ledger={} its repair hints cannot be stored: {}", id, failure.getMessage()));
     }
 
     private List<RepairHint> hints(LedgerMetadata record) {

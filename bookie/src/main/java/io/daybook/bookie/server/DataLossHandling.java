@@ -50,6 +50,8 @@ final class DataLossHandling {
         LedgerMetadataStore metadata = new LedgerMetadataStore(places.store(), places.cluster(), places.entropy());
         return identity.raise(places)
                 .thenCompose(raised -> SuspectScan.run(metadata, identity.bookie(), store, log, serving, control)
+                        // The review of suspect ledgers finds them in the index.
+                        .thenCompose(marked -> store.flush(control).thenApply(flushed -> marked))
                         .thenCompose(marked -> store.clearSuspect(control).thenApply(cleared -> {
                             LOG.error(
                                     "bookie {} lost data: it goes on as incarnation {}, and {} ledgers are suspect here: what is not found of them is not said to be absent",

@@ -15,7 +15,9 @@ import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.RepairLocks;
 import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.ScrubState;
 import io.daybook.ledger.metadata.Tombstones;
+import java.util.List;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +35,7 @@ final class Upkeep {
     private final MovedCopies moved;
     private final SuspectReview suspects;
     private final DamageHandling damage;
+    private final RequestedScrub scrub;
     private final OrderFollower orders;
     private final Function<Boolean, Promise<Void>> readOnly;
     private final Loop control;
@@ -41,6 +44,7 @@ final class Upkeep {
     Upkeep(
             GcConfig gc,
             BookieId self,
+            long incarnation,
             SameClusterStore metadata,
             TieredEntryStore store,
             LedgerMetadataStore records,
@@ -62,25 +66,32 @@ final class Upkeep {
                 self,
                 gc.absenceConfirmation(),
                 control);
-        this.suspects = new SuspectReview(store, records, self, seams.loops().serving(), requests::trust, control);
-        this.damage = new DamageHandling(self, records, requests, control);
+        RepairRequests repairs = new RepairRequests(self, incarnation, metadata, seams.metrics(), control);
+        this.suspects =
+                new SuspectReview(store, records, self, seams.loops().serving(), requests::trust, repairs, control);
+        this.damage = new DamageHandling(self, records, requests, suspects, control);
+        this.scrub = new RequestedScrub(
+                self, store, ScrubState.in(metadata, metadata.cluster()), suspects, damage::found, control);
         this.orders =
                 new OrderFollower(new BookieOrderStore(metadata, metadata.cluster()), self, this::onOrders, control);
     }
 
     /** Before the bookie registers; completes when it has done what operators want of it now, or cannot find out. */
     Promise<Void> followOrders() {
-        return orders.start();
+        return orders.start()
+                .thenCompose(done -> scrub.knownDamage().exceptionally(failure -> {
+                    LOG.warn("bookie {} cannot read its scrub request yet: {}", self, failure.getMessage());
+                    return List.of();
+                }))
+                .thenAccept(damaged -> damaged.forEach(ledger -> damage.suspect(ledger.value())));
     }
 
     void start() {
         garbage.start();
         moved.start();
         suspects.start();
-        store.scrub(ledger -> {
-            damage.found(ledger);
-            control.execute(suspects::start);
-        });
+        scrub.start();
+        store.scrub(ledger -> control.execute(() -> damage.found(ledger)));
     }
 
     void close() {
@@ -88,6 +99,7 @@ final class Upkeep {
         garbage.close();
         moved.close();
         suspects.close();
+        scrub.close();
     }
 
     /** A disk is nearly full, or no more. */

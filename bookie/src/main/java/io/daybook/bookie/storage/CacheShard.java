@@ -86,6 +86,11 @@ final class CacheShard {
         written(first);
     }
 
+    /** Drops what the read cache has of a ledger. */
+    void evict(long ledgerId) {
+        reads.cache().forget(ledgerId);
+    }
+
     private void written(boolean first) {
         metrics.writeBytes.set(pool.taken());
         if (first) {

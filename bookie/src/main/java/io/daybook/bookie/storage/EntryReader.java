@@ -22,6 +22,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -48,6 +49,7 @@ final class EntryReader {
     private final int openFilesMax;
     private final Timer reads;
     private boolean closed;
+    private volatile BiConsumer<Long, Long> onDamage = (ledgerId, entryId) -> {};
     private final LinkedHashMap<OpenFile, Promise<DiskFile>> open =
             new LinkedHashMap<>(16, 0.75f, true); // least used first
 
@@ -83,9 +85,17 @@ final class EntryReader {
             long begun = loop.clock().nanos();
             find(ledgerId, entryId, lastWanted, bytesMax, fetched -> {
                 reads.record(loop.clock().nanos() - begun);
+                if (fetched.damage() != null && !closed) {
+                    onDamage.accept(ledgerId, entryId);
+                }
                 caller.execute(() -> receiver.accept(fetched));
             });
         });
+    }
+
+    /** Calls {@code listener} on the read loop with the ledger and entry of each fetch that finds damage. */
+    void onDamage(BiConsumer<Long, Long> listener) {
+        onDamage = listener;
     }
 
     private void find(long ledgerId, long entryId, long lastWanted, long bytesMax, Consumer<Fetched> receiver) {

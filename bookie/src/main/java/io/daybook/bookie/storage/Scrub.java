@@ -9,6 +9,7 @@ import io.daybook.bookie.entrylog.ListedFile;
 import io.daybook.bookie.index.EntryIndex;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -37,6 +38,9 @@ final class Scrub {
     private final LongFunction<EntryReader> readers; // by ledger
     private final LongConsumer damaged;
     private final LossSearch losses;
+
+    /** Ledgers with a failed read that is being repeated. */
+    private final Set<Long> rechecking = new TreeSet<>();
 
     private long at; // number of the file that was read last
     private double rate = BYTES_MIN; // bytes a second, while that is read
@@ -76,6 +80,24 @@ final class Scrub {
 
     void close() {
         closed = true;
+    }
+
+    /**
+     * Repeats a read that has failed, and passes the damage to {@code confirmed} if it fails again. Failed reads of the
+     * same ledger are ignored meanwhile, including the repetition itself.
+     */
+    void recheck(long ledgerId, long entry, Consumer<String> confirmed) {
+        if (closed || !rechecking.add(ledgerId)) {
+            return;
+        }
+        loop.schedule(
+                RETRY.toNanos(),
+                () -> verify(ledgerId, entry, 1, false, damage -> {
+                    rechecking.remove(ledgerId);
+                    if (damage != null) {
+                        confirmed.accept(damage);
+                    }
+                }));
     }
 
     private void next() {

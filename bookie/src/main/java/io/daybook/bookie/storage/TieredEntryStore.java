@@ -2,6 +2,7 @@ package io.daybook.bookie.storage;
 
 import io.daybook.base.error.Check;
 import io.daybook.base.error.FileReason;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -372,18 +373,62 @@ public final class TieredEntryStore implements EntryStore {
     }
 
     /**
-     * Begins to read everything again in the background, so that damage is found early (R84); files of a disk that fails are looked at when it does.
+     * Starts to search for damage (R84): by reading everything again in the background, by checking the files of a disk
+     * that fails, and by repeating any read that fails.
      *
-     * @param damaged told of each ledger of which something cannot be read, on the flush loop
+     * @param damaged called on the flush loop for each ledger with unreadable entries, possibly several times
      */
     public void scrub(LongConsumer damaged) {
+        LongConsumer uncached = ledgerId -> {
+            evict(ledgerId);
+            damaged.accept(ledgerId);
+        };
         loops.flush().execute(() -> {
-            losses = new LossSearch(loops.flush(), entryLog, readers.get(0), damaged);
+            losses = new LossSearch(loops.flush(), entryLog, readers.get(0), uncached);
             entryLog.onFailedDisk(losses::lookAtFailedDisks);
             losses.lookAtFailedDisks();
-            scrub = new Scrub(loops.flush(), entryLog, index, readerOf, damaged, losses);
-            scrub.start();
+            Scrub started = new Scrub(loops.flush(), entryLog, index, readerOf, uncached, losses);
+            scrub = started;
+            readers.forEach(reader -> reader.onDamage((ledgerId, entryId) -> loops.flush()
+                    .execute(() -> started.recheck(
+                            ledgerId, entryId, damage -> reportIfNew(ledgerId, entryId, damage, uncached)))));
+            started.start();
         });
+    }
+
+    /** Reports a damaged entry, unless a repair has replaced it in the write cache or its ledger is already suspect. */
+    private void reportIfNew(long ledgerId, long entryId, String damage, LongConsumer damaged) {
+        CacheShard shard = shards.get(shardIndex(ledgerId));
+        Async.on(shard.loop(), () -> load(ledgerId, shard.loop()))
+                .onComplete(
+                        stored -> {
+                            if (stored != null && !stored.suspect() && !shard.holds(ledgerId, entryId)) {
+                                log.error("ledger={} entry={} is damaged on disk: {}", ledgerId, entryId, damage);
+                                loops.flush().execute(() -> damaged.accept(ledgerId));
+                            }
+                        },
+                        failure ->
+                                log.warn("ledger={} entry={} cannot be read: {}", ledgerId, entryId, damage, failure));
+    }
+
+    /**
+     * Verifies the flushed entries of a ledger on disk; see {@link LedgerVerifier}.
+     *
+     * @return a promise that completes on {@code caller} with a description of the first damage, or with null
+     */
+    public Promise<@Nullable String> verify(long ledgerId, LedgerVerifier.Listener listener, Loop caller) {
+        return LedgerVerifier.run(readerOf.apply(ledgerId), ledgerId, listener, caller)
+                .whenComplete((damage, failure) -> {
+                    if (damage != null) {
+                        evict(ledgerId);
+                    }
+                });
+    }
+
+    /** Drops a ledger from the read cache, where an intact copy would hide damage on disk. */
+    private void evict(long ledgerId) {
+        CacheShard shard = shards.get(shardIndex(ledgerId));
+        shard.loop().execute(() -> shard.evict(ledgerId));
     }
 
     /** The data folders that are written to: without those whose disks have failed. Safe from any loop. */

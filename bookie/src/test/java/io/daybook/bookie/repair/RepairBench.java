@@ -5,6 +5,7 @@ import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.embedded.EmbeddedBookies;
@@ -92,8 +93,8 @@ public final class RepairBench implements AutoCloseable {
 
     /** Begins to repair in the name of {@code bookie}. */
     public AutoRecovery repair(BookieId bookie) {
-        AutoRecovery recovery =
-                AutoRecovery.start(AT_ONCE, bookie, uri, session(), transport, loop, new SecureEntropy());
+        AutoRecovery recovery = AutoRecovery.start(
+                AT_ONCE, bookie, uri, session(), transport, loop, new SecureEntropy(), new Metrics());
         recoveries.add(recovery);
         return recovery;
     }

@@ -2,6 +2,7 @@ package io.daybook.sim.ledger;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.bookie.repair.AutoRecovery;
 import io.daybook.bookie.repair.RepairConfig;
@@ -36,7 +37,8 @@ final class RepairMachine {
                 watched(node.metaStore()),
                 node.transport(),
                 node.loop("repair"),
-                node.entropy());
+                node.entropy(),
+                new Metrics());
     }
 
     private MetaStore watched(MetaStore store) {

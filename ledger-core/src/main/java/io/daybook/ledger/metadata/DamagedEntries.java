@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 
 /**
  * Entries that were confirmed and are on no bookie any more (R75), noted among the custom pairs of their ledger's record for people who look at it. The ledger keeps its
@@ -35,6 +36,19 @@ public final class DamagedEntries {
             }
         }
         return ranges;
+    }
+
+    /** Returns a test for the entries that are certainly lost. No bookie is expected to have a copy of them. */
+    public static LongPredicate lostIn(LedgerMetadata metadata) {
+        TreeMap<Long, Long> ranges = new TreeMap<>(of(metadata));
+        if (ranges.size() >= RANGES_MAX) {
+            // The last range of a full list can also cover intact entries.
+            ranges.pollLastEntry();
+        }
+        return entry -> {
+            Map.Entry<Long, Long> range = ranges.floorEntry(entry);
+            return range != null && entry <= range.getValue();
+        };
     }
 
     /**

@@ -37,6 +37,12 @@ public final class LedgerSet {
         return (block.getKey() << BITS) + block.getValue().nextSetBit(0);
     }
 
+    /** Returns the largest id. The set must not be empty. */
+    public long last() {
+        Map.Entry<Long, BitSet> block = blocks.lastEntry();
+        return (block.getKey() << BITS) + block.getValue().length() - 1;
+    }
+
     public boolean isEmpty() {
         return blocks.isEmpty();
     }

@@ -12,6 +12,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.proto.MarkRecord;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -49,22 +50,48 @@ public final class RepairMarks {
         return tree.prepare(store, loop);
     }
 
-    /** Marks {@code ledger} as lacking the copies of {@code bookies}, also; nothing is written if that is known. */
+    /** Marks {@code ledger} as lacking the copies of {@code bookies}. Nothing is written if the mark already says so. */
     public Promise<Void> add(
             LedgerId ledger, Collection<BookieId> bookies, RepairReason reason, long nowMillis, Loop loop) {
-        List<BookieId> named = List.copyOf(bookies);
-        return reasons.change(ledger, data -> RepairReasons.with(data, named, reason), loop)
-                .thenCompose(noted -> add(ledger, named, nowMillis, ATTEMPTS_MAX, loop));
+        return add(ledger, List.copyOf(bookies), reason, nowMillis, false, loop);
     }
 
-    private Promise<Void> add(LedgerId ledger, List<BookieId> bookies, long nowMillis, int attempts, Loop loop) {
+    /**
+     * Marks {@code ledger} as {@link #add} does, but always changes the version of the mark. A repair that is in flight
+     * then cannot remove the mark, and starts again. Use this for a new loss, which may include what that repair has
+     * just copied.
+     */
+    public Promise<Void> renew(
+            LedgerId ledger, Collection<BookieId> bookies, RepairReason reason, long nowMillis, Loop loop) {
+        return add(ledger, List.copyOf(bookies), reason, nowMillis, true, loop);
+    }
+
+    private Promise<Void> add(
+            LedgerId ledger, List<BookieId> bookies, RepairReason reason, long nowMillis, boolean renew, Loop loop) {
+        // A repair in flight has not seen a new reason either.
+        boolean[] rewrite = {renew};
+        return reasons.change(
+                        ledger,
+                        data -> {
+                            byte[] next = RepairReasons.with(data, bookies, reason);
+                            rewrite[0] |= !Arrays.equals(data, next);
+                            return next;
+                        },
+                        loop)
+                .thenCompose(noted -> write(ledger, bookies, nowMillis, rewrite[0], ATTEMPTS_MAX, loop));
+    }
+
+    private Promise<Void> write(
+            LedgerId ledger, List<BookieId> bookies, long nowMillis, boolean rewrite, int attempts, Loop loop) {
         String path = tree.mark(ledger);
         return store.getLinearizable(path, loop).thenCompose(node -> {
             MarkRecord.Builder record =
                     node == null ? MarkRecord.newBuilder().setCtime(nowMillis) : decode(path, node.data());
             Set<String> known = new TreeSet<>(record.getReplicaList());
             bookies.stream().map(BookieId::value).filter(known::add).forEach(record::addReplica);
-            if (node != null && known.size() == decode(path, node.data()).getReplicaCount()) {
+            if (node != null
+                    && !rewrite
+                    && known.size() == decode(path, node.data()).getReplicaCount()) {
                 return Steps.nothing(loop);
             }
             byte[] data = RepairTree.encode(record.build());
@@ -77,7 +104,9 @@ public final class RepairMarks {
                 if (failure != null && Steps.kind(failure) != Kind.NO_NODE) { // that is a parent removed meanwhile
                     return loop.failed(failure);
                 }
-                return attempts > 1 ? add(ledger, bookies, nowMillis, attempts - 1, loop) : loop.failed(changing(path));
+                return attempts > 1
+                        ? write(ledger, bookies, nowMillis, rewrite, attempts - 1, loop)
+                        : loop.failed(changing(path));
             });
         });
     }

@@ -9,6 +9,8 @@ public enum RepairReason {
     GONE("left the register"),
     /** The bookie may be well, but lacks some entries: a writer went on without it, or a reader missed them. */
     INCOMPLETE("lacks entries"),
+    /** The bookie lists entries that it cannot read, or whose checksums are wrong. */
+    DAMAGED("has unreadable entries"),
     /** The bookie is well, but stands in the same zone or rack as other copies although there are others. */
     CROWDED("stands too close to other copies"),
     /** The bookie is well, but an operator wants its copies to be elsewhere. */

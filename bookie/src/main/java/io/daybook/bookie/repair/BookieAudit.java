@@ -1,0 +1,294 @@
+package io.daybook.bookie.repair;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.AuditState;
+import io.daybook.ledger.metadata.BookieOrderStore;
+import io.daybook.ledger.metadata.BookieOrders;
+import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import io.daybook.ledger.metadata.RepairMarks;
+import io.daybook.ledger.metadata.RepairNotes;
+import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.Versioned;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Marks the ledgers of bookies that have lost data or stay down. It compares the bookie registry with each bookie's
+ * {@link AuditState} in metadata:
+ *
+ * <pre>
+ * registry                stored state       action
+ * up, new incarnation     any                mark its ledgers as incomplete, then store the incarnation
+ * up, same incarnation    lost               withdraw its marks, then store that it is up
+ * down                    below lost-after   add the time that has passed
+ * down                    overdue or lost    store that it is lost, then mark its ledgers as gone
+ * down, in maintenance    lost               withdraw its marks, then store that it is not lost
+ * </pre>
+ *
+ * <p>In each case the stored state still asks for the action until the action is complete, so that the next auditor
+ * repeats an interrupted one. Belongs to its loop.
+ */
+final class BookieAudit {
+    private static final Logger LOG = LoggerFactory.getLogger(BookieAudit.class);
+    private static final int PARALLELISM = 64;
+
+    /** A change of auditor loses at most this much of a bookie's downtime. */
+    private static final Duration DOWNTIME_SAVE_INTERVAL = Duration.ofSeconds(10);
+
+    /** A repair or a client that still saw the bookie as registered may have placed copies on it. */
+    private static final Duration MARK_AGAIN_INTERVAL = Duration.ofMinutes(10);
+
+    private final RepairNotes<AuditState> store;
+    private final BookieOrderStore orders;
+    private final RepairMarks marks;
+    private final LedgerIndex ledgers;
+    private final BooleanSupplier elected;
+    private final Loop loop;
+
+    /** A cache of {@link #store}. */
+    private final Map<BookieId, AuditState> states = new TreeMap<>();
+
+    /** Bookies that were registered, and may have received copies that the index does not know yet. */
+    private final Set<BookieId> seen = new TreeSet<>();
+
+    /** For each bookie that is down, the time up to which its downtime has been counted. */
+    private final Map<BookieId, Long> countedNanos = new TreeMap<>();
+
+    /** When this auditor last marked the ledgers of each lost bookie. */
+    private final Map<BookieId, Long> markedNanos = new TreeMap<>();
+
+    private int lastDelayVersion = -1;
+
+    BookieAudit(RepairAccess access, RepairMarks marks, LedgerIndex ledgers, BooleanSupplier elected) {
+        this.store = AuditState.in(access.store(), access.store().cluster());
+        this.orders = new BookieOrderStore(access.store(), access.store().cluster());
+        this.marks = marks;
+        this.ledgers = ledgers;
+        this.elected = elected;
+        this.loop = access.home().loop();
+    }
+
+    void onMembership(Membership members) {
+        seen.addAll(members.writable().keySet());
+        seen.addAll(members.readOnly().keySet());
+        // Downtime is counted anew after a bookie has been up, however briefly.
+        countedNanos.keySet().removeIf(bookie -> members.find(bookie) != null);
+    }
+
+    /**
+     * Audits every bookie, and completes with the time until one of them needs the next round.
+     *
+     * @param indexIsFresh whether all ledgers were read after the registry had become {@code members}
+     */
+    Promise<Duration> run(Membership members, Versioned<Duration> lostAfter, boolean indexIsFresh) {
+        onMembership(members);
+        Set<BookieId> bookies = new TreeSet<>(seen);
+        bookies.addAll(ledgers.bookies());
+        Round round = new Round(lostAfter, indexIsFresh);
+        return Async.forEachWhile(
+                        loop,
+                        bookies,
+                        1,
+                        elected,
+                        bookie -> load(bookie).thenCompose(state -> {
+                            RegisteredBookie registered = members.find(bookie);
+                            return registered == null
+                                    ? round.auditDown(bookie, state)
+                                    : round.auditUp(bookie, state, AuditState.incarnationOf(registered));
+                        }))
+                .thenApply(done -> {
+                    lastDelayVersion = lostAfter.version();
+                    return round.untilNext;
+                });
+    }
+
+    /** One pass over all bookies. */
+    private final class Round {
+        private final Versioned<Duration> lostAfter;
+        private boolean indexIsFresh;
+        private Duration untilNext = MARK_AGAIN_INTERVAL;
+
+        Round(Versioned<Duration> lostAfter, boolean indexIsFresh) {
+            this.lostAfter = lostAfter;
+            this.indexIsFresh = indexIsFresh;
+        }
+
+        Promise<Void> auditUp(BookieId bookie, AuditState state, long incarnation) {
+            markedNanos.remove(bookie);
+            Promise<Void> action = loop.completed(null);
+            if (incarnation != state.incarnation()) {
+                action = readAllOnce().thenCompose(done -> markIncomplete(bookie));
+            } else if (state.lost()) {
+                LOG.info("bookie {} has returned with its data; its marks are withdrawn", bookie);
+                action = withdrawMarks(bookie);
+            }
+            return action.thenCompose(done -> save(bookie, state, AuditState.up(incarnation)));
+        }
+
+        Promise<Void> auditDown(BookieId bookie, AuditState state) {
+            long now = loop.clock().nanos();
+            Long counted = countedNanos.put(bookie, now);
+            // An operator who writes the delay asks for the bookies that are down to be treated as lost now.
+            int firstVersion = state.delayVersion() >= 0
+                    ? state.delayVersion()
+                    : lastDelayVersion >= 0 ? lastDelayVersion : lostAfter.version();
+            Duration downFor = state.lost() || counted == null
+                    ? state.downFor()
+                    : state.downFor().plusNanos(now - counted);
+            Duration remaining = lostAfter.value().minus(downFor);
+            if (!state.lost() && firstVersion == lostAfter.version() && remaining.compareTo(Duration.ZERO) > 0) {
+                runAgainWithin(remaining);
+                runAgainWithin(DOWNTIME_SAVE_INTERVAL);
+                return save(bookie, state, new AuditState(state.incarnation(), downFor, firstVersion, false));
+            }
+            return maintenanceLeft(bookie).thenCompose(maintenance -> {
+                boolean lost = maintenance.compareTo(Duration.ZERO) <= 0;
+                AuditState next = new AuditState(state.incarnation(), downFor, firstVersion, lost);
+                if (lost) {
+                    return save(bookie, state, next).thenCompose(saved -> markLostIfDue(bookie));
+                }
+                runAgainWithin(maintenance);
+                markedNanos.remove(bookie);
+                return (state.lost() ? withdrawMarks(bookie) : loop.<Void>completed(null))
+                        .thenCompose(done -> save(bookie, state, next));
+            });
+        }
+
+        private Promise<Void> markLostIfDue(BookieId bookie) {
+            Long marked = markedNanos.get(bookie);
+            if (marked == null) {
+                return readAllOnce().thenCompose(done -> markLost(bookie, true));
+            }
+            return loop.clock().nanos() - marked < MARK_AGAIN_INTERVAL.toNanos()
+                    ? loop.completed(null)
+                    : ledgers.refresh().thenCompose(done -> markLost(bookie, false));
+        }
+
+        private Promise<Void> readAllOnce() {
+            return indexIsFresh ? loop.completed(null) : ledgers.readAll().thenRun(() -> indexIsFresh = true);
+        }
+
+        private void runAgainWithin(Duration time) {
+            untilNext = time.compareTo(untilNext) < 0 ? time : untilNext;
+        }
+    }
+
+    /** Renews existing marks too, because a repair in flight may have copied entries that the bookie has lost. */
+    private Promise<Void> markIncomplete(BookieId bookie) {
+        int[] count = {0};
+        return ledgers.forEachOn(bookie, elected, (ledger, metadata) -> {
+                    count[0]++;
+                    return marks.renew(
+                            ledger,
+                            Set.of(bookie),
+                            RepairReason.INCOMPLETE,
+                            loop.clock().millis(),
+                            loop);
+                })
+                .thenRun(() -> LOG.warn("bookie {} has lost data: {} ledgers are marked for repair", bookie, count[0]));
+    }
+
+    private Promise<Void> markLost(BookieId bookie, boolean first) {
+        int[] marked = {0};
+        int[] irreparable = {0};
+        return ledgers.forEachOn(bookie, elected, (ledger, metadata) -> {
+                    if (hasSingleCopies(metadata)) {
+                        irreparable[0]++;
+                        return loop.completed(null);
+                    }
+                    marked[0]++;
+                    return marks.add(
+                            ledger,
+                            Set.of(bookie),
+                            RepairReason.GONE,
+                            loop.clock().millis(),
+                            loop);
+                })
+                .thenRun(() -> {
+                    markedNanos.put(bookie, loop.clock().nanos());
+                    if (first || marked[0] > 0) {
+                        LOG.warn("bookie {} is lost: {} ledgers are marked for repair", bookie, marked[0]);
+                    }
+                    if (first && irreparable[0] > 0) {
+                        LOG.error(
+                                "{} ledgers with a write quorum of 1 have entries only on bookie {}; bring it back, or its disks",
+                                irreparable[0],
+                                bookie);
+                    }
+                    if (!first && marked[0] + irreparable[0] == 0) {
+                        forget(bookie);
+                    }
+                });
+    }
+
+    /** Such a ledger has no copy to repair from. That is reported once instead of being retried forever (R77). */
+    private static boolean hasSingleCopies(LedgerMetadata metadata) {
+        return metadata.replication().writeQuorum() == 1 && !(metadata.closed() && metadata.lastEntry() < 0);
+    }
+
+    /** Stops auditing a bookie that no ledger needs, until it registers again or a ledger names it. */
+    private void forget(BookieId bookie) {
+        seen.remove(bookie);
+        states.remove(bookie);
+        countedNanos.remove(bookie);
+        markedNanos.remove(bookie);
+    }
+
+    private Promise<Void> withdrawMarks(BookieId bookie) {
+        return marks.list(loop)
+                .thenCompose(marked -> Async.forEachWhile(
+                        loop, marked, PARALLELISM, elected, ledger -> marks.withdraw(ledger, bookie, loop)));
+    }
+
+    private Promise<Duration> maintenanceLeft(BookieId bookie) {
+        return orders.read(bookie, loop)
+                .recover(MalformedMetadataException.class, failure -> {
+                    LOG.warn("the orders for bookie {} are ignored: {}", bookie, failure.getMessage());
+                    return BookieOrders.NONE;
+                })
+                .thenApply(ordered -> Duration.ofMillis(
+                        ordered.maintenanceMillis() - loop.clock().millis()));
+    }
+
+    private Promise<AuditState> load(BookieId bookie) {
+        AuditState cached = states.get(bookie);
+        if (cached != null) {
+            return loop.completed(cached);
+        }
+        return store.read(bookie, loop)
+                .recover(MalformedMetadataException.class, failure -> {
+                    LOG.warn("the audit of bookie {} starts from scratch: {}", bookie, failure.getMessage());
+                    return AuditState.up(AuditState.FIRST_INCARNATION);
+                })
+                .thenApply(state -> {
+                    states.put(bookie, state);
+                    return state;
+                });
+    }
+
+    /** Does nothing once the election is lost, because the preceding action may then have been cut short. */
+    private Promise<Void> save(BookieId bookie, AuditState current, AuditState next) {
+        if (next.equals(current) || !elected.getAsBoolean()) {
+            return loop.completed(null);
+        }
+        return store.update(bookie, stored -> next, loop)
+                .recover(MalformedMetadataException.class, failure -> {
+                    LOG.debug("the audit of bookie {} is not stored: {}", bookie, failure.getMessage());
+                    return next;
+                })
+                .thenAccept(saved -> states.put(bookie, next));
+    }
+}

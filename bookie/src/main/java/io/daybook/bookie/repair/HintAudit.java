@@ -1,0 +1,106 @@
+package io.daybook.bookie.repair;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.Fragment;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.RepairHint;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.RepairHintStore;
+import io.daybook.ledger.metadata.RepairMarks;
+import io.daybook.ledger.metadata.RepairReason;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns the repair hints of writers, readers and bookies into marks once their fragment is sealed (R45), and removes
+ * obsolete hints. Other hints stay until the repair is done. Belongs to its loop.
+ */
+final class HintAudit {
+    private static final Logger LOG = LoggerFactory.getLogger(HintAudit.class);
+    private static final int PARALLELISM = 64;
+
+    private final BookieRegistry registry;
+    private final LedgerMetadataStore ledgers;
+    private final RepairHintStore hints;
+    private final RepairMarks marks;
+    private final Loop loop;
+    private final Set<LedgerId> malformed = new TreeSet<>();
+
+    HintAudit(RepairAccess access, RepairMarks marks) {
+        this.registry = access.registry();
+        this.ledgers = access.home().metadata();
+        this.hints = ledgers.hints();
+        this.marks = marks;
+        this.loop = access.home().loop();
+    }
+
+    /** Checks the hints of all ledgers, while {@code wanted} holds. */
+    Promise<Void> run(BooleanSupplier wanted) {
+        return hints.ledgers(loop).thenCompose(hinted -> {
+            malformed.retainAll(new TreeSet<>(hinted));
+            return Async.forEachWhile(loop, hinted, PARALLELISM, wanted, this::check);
+        });
+    }
+
+    private Promise<Void> check(LedgerId ledger) {
+        return hints.read(ledger, loop)
+                .thenCompose(found -> ledgers.read(ledger, loop)
+                        .thenCompose(metadata ->
+                                metadata == null ? hints.remove(ledger, loop) : apply(ledger, metadata.value(), found)))
+                .recover(MalformedMetadataException.class, failure -> {
+                    // One unreadable node must not stop the repair of the ledgers after it.
+                    if (malformed.add(ledger)) {
+                        LOG.error("ledger={} its repair hints are skipped: {}", ledger, failure.getMessage());
+                    }
+                    return null;
+                });
+    }
+
+    private Promise<Void> apply(LedgerId ledger, LedgerMetadata metadata, List<RepairHint> found) {
+        List<RepairHint> obsolete = new ArrayList<>();
+        Set<BookieId> incomplete = new TreeSet<>();
+        for (RepairHint hint : found) {
+            if (!metadata.closed() && metadata.lastFragment().firstEntry() == hint.fragment()) {
+                continue;
+            }
+            if (!applies(hint, metadata)) {
+                obsolete.add(hint);
+            } else if (registry.members().find(hint.bookie()) != null) {
+                incomplete.add(hint.bookie());
+            }
+        }
+        Promise<Void> forgotten = obsolete.isEmpty() ? loop.completed(null) : hints.forget(ledger, obsolete, loop);
+        return forgotten.thenCompose(done -> incomplete.isEmpty()
+                ? loop.<Void>completed(null)
+                : marks.add(
+                        ledger,
+                        incomplete,
+                        RepairReason.INCOMPLETE,
+                        loop.clock().millis(),
+                        loop));
+    }
+
+    /** A hint is obsolete if another bookie has taken the slot, or if the ledger was closed before its entries. */
+    private static boolean applies(RepairHint hint, LedgerMetadata metadata) {
+        List<Fragment> fragments = metadata.fragments();
+        for (int i = 0; i < fragments.size(); i++) {
+            long last = i + 1 < fragments.size() ? fragments.get(i + 1).firstEntry() - 1 : metadata.lastEntry();
+            if (hint.concerns(fragments.get(i), last)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

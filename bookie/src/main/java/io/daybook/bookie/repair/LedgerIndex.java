@@ -1,0 +1,113 @@
+package io.daybook.bookie.repair;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.Fragment;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.metadata.LedgersByBookie;
+import io.daybook.ledger.metadata.RepairMarks;
+import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.session.ClientLoop;
+import java.time.Duration;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The auditor's cache of which ledgers are on which bookies. Every ledger whose metadata it reads is passed to the
+ * patrol, and is marked if its copies should be spread further.
+ *
+ * <p>The cache can be stale, because any process may move the copies of a closed ledger. {@link #readAll} must
+ * therefore precede a decision about all ledgers of a bookie. Belongs to its loop.
+ */
+final class LedgerIndex {
+    /** Clients with an old view of the registry may have created ledgers on a bookie that was already down. */
+    private static final Duration REFRESH_INTERVAL = Duration.ofHours(1);
+
+    private static final Duration READ_ALL_INTERVAL = Duration.ofDays(1);
+
+    private final ClientLoop client;
+    private final Loop loop;
+    private final RepairMarks marks;
+    private final CopyPatrol patrol;
+    private final boolean spread;
+    private final LedgersByBookie ledgers;
+
+    private long refreshDueNanos;
+    private long readAllDueNanos;
+
+    LedgerIndex(ClientLoop client, RepairMarks marks, CopyPatrol patrol, boolean spread) {
+        this.client = client;
+        this.loop = client.loop();
+        this.marks = marks;
+        this.patrol = patrol;
+        this.spread = spread;
+        this.ledgers = new LedgersByBookie(client.metadata(), loop);
+        this.readAllDueNanos = loop.clock().nanos();
+    }
+
+    /** Returns the bookies that ledgers named when they were last read. */
+    Set<BookieId> bookies() {
+        return ledgers.bookies();
+    }
+
+    /** Does the periodic reading. Completes with whether it has read the metadata of all ledgers. */
+    Promise<Boolean> refreshIfDue() {
+        long now = loop.clock().nanos();
+        if (now - readAllDueNanos >= 0) {
+            return readAll().thenApply(done -> true);
+        }
+        return now - refreshDueNanos >= 0 ? refresh().thenApply(done -> false) : loop.completed(false);
+    }
+
+    /** Reads the metadata of all ledgers. */
+    Promise<Void> readAll() {
+        ledgers.forget();
+        return refresh().thenRun(() -> readAllDueNanos = loop.clock().nanos() + READ_ALL_INTERVAL.toNanos());
+    }
+
+    /** Reads the metadata of the ledgers that are new, or that were open or marked when they were last read. */
+    Promise<Void> refresh() {
+        patrol.retryInconclusive();
+        return marks.list(loop)
+                .thenCompose(marked -> ledgers.refresh(this::onMetadata).thenRun(() -> {
+                    marked.forEach(ledgers::unsettle);
+                    refreshDueNanos = loop.clock().nanos() + REFRESH_INTERVAL.toNanos();
+                }));
+    }
+
+    /** Runs {@code step} for each cached ledger of {@code bookie} that still names it, while {@code wanted} holds. */
+    Promise<Void> forEachOn(
+            BookieId bookie, BooleanSupplier wanted, BiFunction<LedgerId, LedgerMetadata, Promise<Void>> step) {
+        return ledgers.of(
+                        bookie,
+                        (ledger, metadata) -> {
+                            ledgers.unsettle(ledger);
+                            return step.apply(ledger, metadata).thenApply(done -> true);
+                        },
+                        wanted)
+                .thenAccept(done -> {});
+    }
+
+    private Promise<Boolean> onMetadata(LedgerId ledger, LedgerMetadata metadata) {
+        patrol.add(ledger, metadata);
+        Set<BookieId> crowded = new TreeSet<>();
+        if (spread && metadata.closed()) {
+            for (Fragment fragment : metadata.fragments()) {
+                CopySpread.Move move = CopySpread.better(metadata.replication(), fragment, client);
+                if (move != null) {
+                    crowded.add(fragment.bookies().get(move.slot()));
+                }
+            }
+        }
+        if (crowded.isEmpty()) {
+            return loop.completed(true);
+        }
+        ledgers.unsettle(ledger);
+        return marks.add(ledger, crowded, RepairReason.CROWDED, loop.clock().millis(), loop)
+                .thenApply(done -> true);
+    }
+}

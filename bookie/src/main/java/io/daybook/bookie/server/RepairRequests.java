@@ -1,0 +1,61 @@
+package io.daybook.bookie.server;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Gauge;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.bookie.ledger.SuspectReview;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.metadata.RepairMarks;
+import io.daybook.ledger.metadata.RepairNotes;
+import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.SuspectReport;
+import java.util.List;
+
+/** Marks this bookie's suspect ledgers for repair, and publishes their number. Belongs to the control loop. */
+final class RepairRequests implements SuspectReview.Cluster {
+    private final BookieId self;
+    private final long incarnation;
+    private final RepairMarks marks;
+    private final RepairSwitch repairSwitch;
+    private final RepairNotes<SuspectReport> reports;
+    private final Gauge suspectLedgers;
+    private final Loop control;
+
+    /** Whether the tree of marks was prepared since the last report. */
+    private boolean prepared;
+
+    RepairRequests(BookieId self, long incarnation, SameClusterStore metadata, Metrics metrics, Loop control) {
+        this.self = self;
+        this.incarnation = incarnation;
+        this.marks = new RepairMarks(metadata, metadata.cluster());
+        this.repairSwitch = new RepairSwitch(metadata, metadata.cluster());
+        this.reports = SuspectReport.in(metadata, metadata.cluster());
+        this.suspectLedgers = metrics.gauge("daybook.repair.suspect.ledgers");
+        this.control = control;
+    }
+
+    /** While repair is switched off nothing is marked; a later round asks again. */
+    @Override
+    public Promise<Void> requestRepair(LedgerId ledger) {
+        return repairSwitch.on(control).thenCompose(on -> on ? mark(ledger) : control.<Void>completed(null));
+    }
+
+    @Override
+    public Promise<Void> report(long count) {
+        prepared = false;
+        suspectLedgers.set(count);
+        return reports.update(self, previous -> new SuspectReport(incarnation, count), control)
+                .thenAccept(stored -> {});
+    }
+
+    private Promise<Void> mark(LedgerId ledger) {
+        Promise<Void> ready =
+                prepared ? control.completed(null) : marks.prepare(control).thenRun(() -> prepared = true);
+        return ready.thenCompose(done -> marks.add(
+                ledger, List.of(self), RepairReason.INCOMPLETE, control.clock().millis(), control));
+    }
+}

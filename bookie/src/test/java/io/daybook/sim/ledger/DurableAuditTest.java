@@ -1,0 +1,185 @@
+package io.daybook.sim.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.bookie.repair.RepairConfig;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerState;
+import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.Replication;
+import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.sim.SimWorld;
+import io.netty.util.ResourceLeakDetector;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The auditor's duties survive the auditor. The bookies here never ask for repairs themselves. */
+final class DurableAuditTest {
+    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration LATER = Duration.ofMinutes(2);
+    private static final BookieId B2 = new BookieId("b2");
+
+    private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
+
+    @BeforeEach
+    void crashedNodesReleaseNoBuffers() {
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
+    }
+
+    @AfterEach
+    void detectLeaksAgain() {
+        ResourceLeakDetector.setLevel(level);
+    }
+
+    private static void wipe(RepairedCluster cluster, BookieId bookie) {
+        cluster.bookie(bookie).forget(0);
+        cluster.bookie(bookie).node().restart();
+    }
+
+    /** The patrol checks only closed ledgers, so the open one depends on the stored incarnation. */
+    @Test
+    void aBookieThatWasWipedWithoutAnAuditorIsRefilled() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerId closed = cluster.sealed(Replication.DEFAULT, 5);
+        LedgerWriter open = cluster.writer(Replication.DEFAULT, 5);
+        wipe(cluster, B2);
+        cluster.world.runFor(SOON);
+
+        cluster.repair(LATER);
+        cluster.world.runFor(LATER);
+
+        assertThat(cluster.entries(B2, closed)).hasSize(5);
+        assertThat(cluster.entries(B2, open.ledger())).hasSize(5);
+    }
+
+    @Test
+    void aBookieThatWasWipedWhileRepairWasOffIsRefilledByTheNextAuditor() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        RepairSwitch repair = new RepairSwitch(cluster.world.node("admin").metaStore(), cluster.layout);
+        cluster.repair(LATER);
+        cluster.world.runFor(SOON);
+        cluster.world.await(repair.turn(false, cluster.loop));
+        wipe(cluster, B2);
+        cluster.world.runFor(SOON);
+        cluster.world.node("m1").crash();
+        cluster.repair(LATER);
+        cluster.world.runFor(LATER);
+
+        cluster.world.await(repair.turn(true, cluster.loop));
+        cluster.world.runFor(SOON);
+
+        assertThat(cluster.entries(B2, ledger)).hasSize(5);
+    }
+
+    @Test
+    void aSecondWipeDuringTheRefillRestartsIt() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 20);
+        cluster.repair(new RepairConfig(true, LATER, DataSize.bytes(10), false));
+        cluster.world.runFor(SOON);
+        wipe(cluster, B2);
+        cluster.world.runFor(Duration.ofSeconds(1));
+        assertThat(cluster.world.runUntil(() -> cluster.entries(B2, ledger).size() == 5, LATER))
+                .isTrue();
+
+        // The old registration ends at once, so the slow copy notices nothing.
+        cluster.world.metadata().expireSession(B2.value());
+        wipe(cluster, B2);
+        cluster.world.runFor(Duration.ofMinutes(10));
+
+        assertThat(cluster.entries(B2, ledger)).hasSize(20);
+        assertThat(cluster.marked()).isEmpty();
+    }
+
+    @Test
+    void aLedgerThatWasMovedToABookieIsRepairedWhenThatBookieIsLost() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        cluster.repair(Duration.ZERO);
+        BookieId target = cluster.join("");
+        cluster.world.runFor(SOON);
+        cluster.order(B2, orders -> orders.withReadOnly(true));
+        cluster.world.await(cluster.drain(B2).step(false));
+        cluster.world.runFor(SOON);
+        assertThat(cluster.record(ledger).lastFragment().bookies()).contains(target);
+
+        cluster.bookie(target).crash();
+        cluster.world.runFor(LATER);
+
+        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(target);
+    }
+
+    @Test
+    void downtimeAddsUpAcrossAuditors() {
+        RepairedCluster cluster = new RepairedCluster(4);
+        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        BookieId lost = cluster.record(ledger).lastFragment().bookies().get(0);
+        cluster.bookie(lost).crash();
+
+        for (int auditor = 1; auditor <= 6; auditor++) {
+            cluster.repair(LATER);
+            cluster.world.runFor(Duration.ofMinutes(1));
+            cluster.world.node("m" + auditor).crash();
+        }
+
+        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(lost);
+    }
+
+    @Test
+    void anOpenLedgerOfAWipedBookieStaysMarkedAndItsWriterIsNotFenced() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
+        cluster.repair(LATER);
+        cluster.world.runFor(SOON);
+        wipe(cluster, B2);
+        cluster.world.runFor(Duration.ofMinutes(5));
+
+        assertThat(cluster.record(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
+        assertThat(cluster.mark(writer.ledger()).obstacle()).contains("b2 stays suspect until the ledger is closed");
+        cluster.append(writer, 5);
+        cluster.world.await(writer.close());
+        cluster.world.runFor(LATER);
+
+        assertThat(cluster.entries(B2, writer.ledger())).hasSize(10);
+        assertThat(cluster.marked()).isEmpty();
+    }
+
+    /** The writer cannot reach the metadata store, so it cannot replace the lost bookie. */
+    @Test
+    void aWriterThatAppendsIsNotFenced() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
+        cluster.world.network().cutBoth("writer", SimWorld.METADATA);
+        cluster.join("");
+        cluster.repair(Duration.ZERO);
+        cluster.bookie(B2).crash();
+
+        for (int i = 0; i < 12; i++) {
+            cluster.append(writer, 1);
+            cluster.world.runFor(Duration.ofSeconds(10));
+        }
+
+        assertThat(cluster.record(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
+        assertThat(cluster.marked()).containsExactly(writer.ledger());
+    }
+
+    @Test
+    void aNewReasonKeepsARepairInFlightFromRemovingTheMark() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        cluster.mark(List.of(ledger), "b2");
+        var inFlight = cluster.mark(ledger);
+
+        cluster.world.await(cluster.marks.add(ledger, List.of(B2), RepairReason.LEAVING, 0, cluster.loop));
+
+        assertThat(cluster.world.await(cluster.marks.done(inFlight, cluster.loop)))
+                .isFalse();
+    }
+}
