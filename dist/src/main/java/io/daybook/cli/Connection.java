@@ -21,7 +21,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
-import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.proxy.server.ProxyServer;
 import io.daybook.stream.reader.ReaderConfig;
@@ -167,7 +167,12 @@ final class Connection implements AutoCloseable {
 
     /** Who may do what with the streams of a namespace. */
     AccessStore access(String root, String name) {
-        return new AccessStore(cluster.store(), NamespaceLayout.of(root, name), loop());
+        return new AccessStore(cluster.store(), binding(root, name).resolve().join(), loop());
+    }
+
+    /** Decides where this cluster's namespace of that name is stored. */
+    ClusterBinding binding(String root, String name) {
+        return new ClusterBinding(cluster.store(), layout(), ledgers(), root, name, loop());
     }
 
     /** Looks after the streams of a namespace until it is closed, which the caller does before this connection. */

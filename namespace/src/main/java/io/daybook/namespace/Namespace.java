@@ -1,5 +1,6 @@
 package io.daybook.namespace;
 
+import io.daybook.base.Internal;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
@@ -16,11 +17,14 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * A set of named streams. The same name may mean another stream after a delete; a {@link LogStream} keeps meaning the one it was opened for.
+ * A set of named streams. Each call resolves its name once, and sees every create, delete and rename that completed
+ * before the call. A name can refer to another stream later; to apply several calls to the same stream, {@link #open}
+ * it and use the {@link LogStream}.
  *
  * <p><b>Threads.</b> Safe from any thread. Futures complete on a loop and fail with {@link StreamException}; names that break the rules of {@link
  * StreamName} fail with Invalid.
@@ -55,8 +59,8 @@ public interface Namespace extends AutoCloseable {
     CompletableFuture<List<String>> list(String prefix);
 
     /**
-     * The first {@code most} of the names that start with {@code prefix} and come after {@code after}; with an empty {@code after} the first of all. Names made in the last half minute may be
-     * missing from further pages.
+     * Lists the first {@code most} names that start with {@code prefix} and sort after {@code after}. An empty
+     * {@code after} starts at the first name.
      */
     default CompletableFuture<List<String>> list(String prefix, String after, int most) {
         return list(prefix)
@@ -82,6 +86,29 @@ public interface Namespace extends AutoCloseable {
     /** Finds a stream by its id, under its current name. Fails with Deleted, and with Unsupported through a proxy. */
     default CompletableFuture<LogStream> find(StreamId id) {
         return unsupported("find streams by their identity");
+    }
+
+    /**
+     * Returns a handle for a stream whose id the caller knows, without checking that it exists or has this name.
+     *
+     * @param nameVersion if present, the handle renames, configures and deletes cursors only while the name has this
+     *     version, and otherwise fails with ConditionFailed and the current version. The version changes with each of
+     *     these operations and with a delete, so a duplicate of a request has no effect.
+     * @hidden
+     */
+    @Internal
+    default LogStream stream(String name, StreamId id, OptionalLong nameVersion) {
+        throw new StreamException.Unsupported("this kind of namespace cannot serve a proxy", null);
+    }
+
+    /**
+     * Creates a stream if its name has the given version. See {@link #stream}.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<LogStream> createAtVersion(String name, StreamConfig config, OptionalLong nameVersion) {
+        return unsupported("serve a proxy");
     }
 
     /** The stream's record and its committed tail. Fails with NotFound. */
@@ -113,7 +140,7 @@ public interface Namespace extends AutoCloseable {
 
     /** Ends a stream for good: {@link StreamWriter#seal}, as its new owner. Fails with Owned if a live process has it. */
     default CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
-        return openWriter(name, options).thenCompose(StreamWriter::seal).thenCompose(ended -> describe(name));
+        return open(name).thenCompose(stream -> stream.seal(options));
     }
 
     /**

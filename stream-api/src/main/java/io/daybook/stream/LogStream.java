@@ -1,6 +1,8 @@
 package io.daybook.stream;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /**
  * One stream, found by name once and known by its id from then on. Safe from any thread; futures fail with
@@ -42,5 +44,56 @@ public interface LogStream {
     default CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
         return CompletableFuture.failedFuture(
                 new StreamException.Unsupported("this kind of stream cannot keep cursors", null));
+    }
+
+    /** Lists the cursors of this stream, sorted by name. */
+    default CompletableFuture<List<CursorInfo>> cursors() {
+        return unsupported("list cursors");
+    }
+
+    /** Deletes a cursor of this stream, and completes with whether it existed. */
+    default CompletableFuture<Boolean> deleteCursor(String cursor) {
+        return unsupported("delete cursors");
+    }
+
+    /**
+     * Deletes this stream and fences its writer, and completes with the stream as it was. Never deletes another stream
+     * that has taken the name. Fails with NotFound or Deleted if this stream is no longer called {@link #name}.
+     */
+    default CompletableFuture<StreamInfo> delete() {
+        return unsupported("be deleted");
+    }
+
+    /**
+     * Renames this stream from {@link #name} to {@code next}. Fails with AlreadyExists if {@code next} is taken, and
+     * with NotFound or Deleted if this stream has neither name.
+     */
+    default CompletableFuture<Void> rename(String next) {
+        return unsupported("be renamed");
+    }
+
+    /** Changes the configuration of this stream. Writers that are opened later use the new one. */
+    default CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
+        return unsupported("be configured");
+    }
+
+    /** Deletes the records before a position. Fails with OffsetBeyondTail if the position is after the tail. */
+    default CompletableFuture<StreamInfo> truncate(StartPosition before) {
+        return unsupported("be truncated");
+    }
+
+    /** Takes ownership of this stream and seals it permanently. Fails as {@link #openWriter} does. */
+    default CompletableFuture<StreamInfo> seal(WriterOptions options) {
+        return openWriter(options).thenCompose(StreamWriter::seal).thenCompose(done -> describe());
+    }
+
+    /** Marks a segment whose bookies are permanently gone as lost, so that this stream can be written again. */
+    default CompletableFuture<StreamInfo> forceClose(long sequence) {
+        return unsupported("force-close segments");
+    }
+
+    private static <T> CompletableFuture<T> unsupported(String what) {
+        return CompletableFuture.failedFuture(
+                new StreamException.Unsupported("this kind of stream cannot " + what, null));
     }
 }

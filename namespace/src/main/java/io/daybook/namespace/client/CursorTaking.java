@@ -4,7 +4,6 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
-import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.stream.CursorOptions;
@@ -19,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes one cursor, made at {@code head} if there is none. While another holds it, its node is watched for as long as its lease says: only if nothing changes in all that time,
  * by our own clock, the holder is gone. Belongs to the loop.
+ *
+ * <p>The holder string must be unique to this attempt. After a lost response, it is all that distinguishes this
+ * attempt's write from that of another consumer in the same process.
  */
 final class CursorTaking {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -35,7 +37,7 @@ final class CursorTaking {
 
     private Deadline deadline;
     private @Nullable CursorRecord ours; // as we tried to write it
-    private int seenVersion = -1;
+    private CursorNodes.@Nullable Version seenVersion;
     private long seenNanos;
 
     private CursorTaking(
@@ -90,9 +92,9 @@ final class CursorTaking {
         });
     }
 
-    private boolean isOver(Versioned<CursorRecord> found) {
+    private boolean isOver(CursorNodes.Stored found) {
         long now = loop.clock().nanos();
-        if (found.version() != seenVersion) {
+        if (!found.version().equals(seenVersion)) {
             seenVersion = found.version();
             seenNanos = now;
         }
@@ -110,7 +112,7 @@ final class CursorTaking {
         Futures.whenDone(nodes.create(stream, name, first, loop), loop, (made, failure) -> again(failure));
     }
 
-    private void write(Versioned<CursorRecord> found) {
+    private void write(CursorNodes.Stored found) {
         CursorRecord next = found.value().toBuilder()
                 .setLeaseEpoch(found.value().getLeaseEpoch() + 1)
                 .setHolder(holder)
@@ -128,7 +130,7 @@ final class CursorTaking {
         });
     }
 
-    private void hold(CursorRecord record, int version) {
+    private void hold(CursorRecord record, CursorNodes.Version version) {
         HeldCursor cursor = new HeldCursor(nodes, stream, name, record, version, loop);
         if (!taken.complete(cursor)) {
             cursor.release(); // nobody would ever do it

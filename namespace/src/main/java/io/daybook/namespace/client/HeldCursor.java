@@ -28,7 +28,8 @@ final class HeldCursor implements StreamCursor {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final long PAUSE_NANOS = 200_000_000;
-    // Below this, another cursor of the same name may have the same version: one that was made after ours was deleted
+    // Earlier releases delete a cursor without raising the version of its parent. Below this version, a cursor that was
+    // created again is likely to reach the same version, so the node is read before each write.
     private static final int YOUNG = 100;
 
     private final CursorNodes nodes;
@@ -38,7 +39,7 @@ final class HeldCursor implements StreamCursor {
     private final Duration lease;
 
     private CursorRecord record; // as last written
-    private int version;
+    private CursorNodes.Version version;
     private long wanted; // offset to be written
     private boolean writing;
     private boolean releasing;
@@ -49,7 +50,13 @@ final class HeldCursor implements StreamCursor {
     private volatile long offset; // committed
 
     /** Holds the cursor as {@code record} says, which was written with {@code version}. */
-    HeldCursor(CursorNodes nodes, StreamId stream, StreamName name, CursorRecord record, int version, Loop loop) {
+    HeldCursor(
+            CursorNodes nodes,
+            StreamId stream,
+            StreamName name,
+            CursorRecord record,
+            CursorNodes.Version version,
+            Loop loop) {
         this.nodes = nodes;
         this.stream = stream;
         this.name = name;
@@ -151,7 +158,7 @@ final class HeldCursor implements StreamCursor {
                 .setUpdatedMs(loop.clock().millis())
                 .build();
         Deadline deadline = Deadline.after(loop.clock(), PATIENCE);
-        if (version < YOUNG) {
+        if (version.node() < YOUNG) {
             readBack(next, told, deadline);
         } else {
             write(next, told, deadline);
@@ -163,7 +170,7 @@ final class HeldCursor implements StreamCursor {
             if (written != null) {
                 onWritten(next, written, told);
             } else if (failure instanceof MetaException meta && meta.kind() == MetaException.Kind.NO_NODE) {
-                end(new StreamException.Deleted(Outcome.NOT_APPLIED, "cursor '%s' was deleted".formatted(name)), told);
+                end(deleted(), told);
             } else {
                 boolean changed =
                         failure instanceof MetaException meta && meta.kind() == MetaException.Kind.BAD_VERSION;
@@ -202,7 +209,10 @@ final class HeldCursor implements StreamCursor {
             } else if (failure != null) {
                 again(failure, PAUSE_NANOS, next, told, deadline);
                 return;
-            } else if (found != null && found.value().getLeaseEpoch() != record.getLeaseEpoch()) {
+            } else if (found == null) {
+                end(deleted(), told);
+                return;
+            } else if (!isOurs(found.value(), next)) {
                 end(
                         new StreamException.CursorFenced("cursor '%s' is held by %s now"
                                 .formatted(
@@ -213,14 +223,22 @@ final class HeldCursor implements StreamCursor {
                         told);
                 return;
             }
-            if (found != null) {
-                version = found.version();
-            }
+            version = found.version();
             write(next, told, deadline);
         });
     }
 
-    private void onWritten(CursorRecord next, int nextVersion, List<Promise<Void>> told) {
+    /** Compares the holder too, because a cursor that was deleted and created again can reach the same epoch. */
+    private boolean isOurs(CursorRecord found, CursorRecord next) {
+        return found.getLeaseEpoch() == record.getLeaseEpoch()
+                && (found.getHolder().equals(record.getHolder()) || found.equals(next));
+    }
+
+    private StreamException deleted() {
+        return new StreamException.Deleted(Outcome.NOT_APPLIED, "cursor '%s' was deleted".formatted(name));
+    }
+
+    private void onWritten(CursorRecord next, CursorNodes.Version nextVersion, List<Promise<Void>> told) {
         writing = false;
         record = next;
         version = nextVersion;

@@ -20,6 +20,7 @@ import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.transport.Buffers;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NameListing;
 import io.daybook.namespace.metadata.NamespaceLayout;
@@ -138,21 +139,35 @@ public final class Namespaces {
      * after the same ones.
      */
     public static CompletableFuture<Janitor> lookAfter(NamespaceConfig config, Cluster cluster, LedgerClient ledgers) {
-        NamespaceLayout layout = NamespaceLayout.of(config.streamRoot(), config.namespace());
+        // Rejects an invalid path before anything is read.
+        NamespaceLayout.of(config.streamRoot(), config.namespace());
         Loop loop = cluster.loops().of(0);
         return SameClusterStore.open(cluster.store(), cluster.uri(), loop, ledgers.metrics())
-                .thenApply(store -> {
-                    StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
-                    return new Janitor(
-                            store,
-                            layout,
-                            new StreamUpkeep(records, new CursorNodes(store, layout), ledgers, config.writer(), loop),
-                            new OrphanAudit(layout.root(), records, ledgers, loop),
-                            config.writer().upkeepInterval(),
-                            config.writer().fencedDeleteDelay(),
-                            config.address(),
-                            loop);
-                });
+                .thenCompose(store -> layout(config, store, ledgers, loop)
+                        .thenApply(layout -> janitor(config, layout, store, ledgers, loop)));
+    }
+
+    private static Janitor janitor(
+            NamespaceConfig config, NamespaceLayout layout, MetaStore store, LedgerClient ledgers, Loop loop) {
+        StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
+        return new Janitor(
+                store,
+                layout,
+                new StreamUpkeep(records, new CursorNodes(store, layout), ledgers, config.writer(), loop),
+                new OrphanAudit(layout.root(), records, ledgers, loop),
+                config.writer().upkeepInterval(),
+                config.writer().fencedDeleteDelay(),
+                config.address(),
+                loop);
+    }
+
+    /** Finds the paths of the namespace. Only a {@link SameClusterStore} identifies a cluster to bind it to. */
+    private static CompletableFuture<NamespaceLayout> layout(
+            NamespaceConfig config, MetaStore store, LedgerClient ledgers, Loop loop) {
+        return store instanceof SameClusterStore same
+                ? new ClusterBinding(store, same.cluster(), ledgers, config.streamRoot(), config.namespace(), loop)
+                        .resolve()
+                : CompletableFuture.completedFuture(NamespaceLayout.of(config.streamRoot(), config.namespace()));
     }
 
     private static CompletableFuture<Namespace> open(
@@ -173,7 +188,8 @@ public final class Namespaces {
     /**
      * As {@link #open(NamespaceConfig, Cluster, LedgerClient)}, over parts of the caller's making, to be closed after the namespace.
      *
-     * @param store a {@link SameClusterStore}, unless the namespace is closed before its cluster can be replaced by another
+     * @param store a {@link SameClusterStore}; with any other store the namespace is not bound to its cluster, so the
+     *     caller must ensure that no other cluster uses the same stream root
      * @param loops those of {@code ledgers}, so that a stream and its ledgers share one
      */
     public static CompletableFuture<Namespace> open(
@@ -217,7 +233,24 @@ public final class Namespaces {
         Objects.requireNonNull(entropy, "a namespace needs a source of random numbers, such as SecureEntropy");
         Objects.requireNonNull(clock, "a namespace needs a clock, such as SystemClock.INSTANCE");
         Objects.requireNonNull(allocator, "a namespace needs an allocator of buffers");
-        NamespaceLayout layout = NamespaceLayout.of(config.streamRoot(), config.namespace());
+        Loop loop = loops.of(0);
+        Promise<Namespace> opened = loop.promise();
+        opened.follow(layout(config, store, ledgers, loop)
+                .thenCompose(layout ->
+                        openAt(layout, config, store, ledgers, loops, entropy, clock, allocator, closeAfter)));
+        return opened;
+    }
+
+    private static Promise<Namespace> openAt(
+            NamespaceLayout layout,
+            NamespaceConfig config,
+            MetaStore store,
+            LedgerClient ledgers,
+            Loops loops,
+            Entropy entropy,
+            Clock clock,
+            ByteBufAllocator allocator,
+            List<Runnable> closeAfter) {
         Loop loop = loops.of(0);
         StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
         Instances instances = new Instances(store, layout, entropy, loop, config.address(), config.adminAddress());
@@ -237,14 +270,6 @@ public final class Namespaces {
                 ledgers,
                 loop,
                 closeAfter);
-        Promise<Namespace> opened = loop.promise();
-        Futures.whenDone(instances.register(config.openTimeout()), loop, (registered, failure) -> {
-            if (failure == null) {
-                opened.complete(namespace);
-            } else {
-                opened.completeExceptionally(failure);
-            }
-        });
-        return opened;
+        return instances.register(config.openTimeout()).thenApply(registered -> namespace);
     }
 }

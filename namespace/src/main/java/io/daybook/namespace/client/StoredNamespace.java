@@ -31,6 +31,7 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
@@ -46,13 +47,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -83,6 +85,7 @@ final class StoredNamespace implements Namespace {
     private final Set<StreamWriter> openWriters = ConcurrentHashMap.newKeySet();
     private final Set<StreamReader> seenReaders = // until nobody holds them: a reader does not tell when it is closed
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+    private final AtomicLong cursorAttempts = new AtomicLong();
     private volatile boolean closed;
 
     /** @param closeAfter what is closed after the namespace's own parts, in this order */
@@ -120,8 +123,21 @@ final class StoredNamespace implements Namespace {
 
     @Override
     public CompletableFuture<LogStream> create(String name, StreamConfig config) {
+        return createAtVersion(name, config, OptionalLong.empty());
+    }
+
+    @Override
+    public CompletableFuture<LogStream> createAtVersion(String name, StreamConfig config, OptionalLong nameVersion) {
         Objects.requireNonNull(config, "a stream is created with a configuration, such as StreamConfig.DEFAULT");
-        return named(name, parsed -> directory.create(parsed, config).thenApply(id -> new NamedStream(this, name, id)));
+        return named(
+                name,
+                parsed ->
+                        directory.create(parsed, config, nameVersion).thenApply(id -> new NamedStream(this, name, id)));
+    }
+
+    @Override
+    public LogStream stream(String name, StreamId id, OptionalLong nameVersion) {
+        return new NamedStream(this, name, id, nameVersion);
     }
 
     @Override
@@ -132,7 +148,8 @@ final class StoredNamespace implements Namespace {
     @Override
     public CompletableFuture<LogStream> find(StreamId id) {
         Objects.requireNonNull(id, "which stream? Its identity is null");
-        return onLoop(() -> directory.nameOf(id).thenApply(name -> new NamedStream(this, name, id)), found -> {});
+        return onLoop(
+                () -> directory.metadata(id).thenApply(found -> new NamedStream(this, found.name(), id)), found -> {});
     }
 
     @Override
@@ -188,7 +205,7 @@ final class StoredNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamInfo> delete(String name) {
-        return named(name, parsed -> directory.delete(parsed).thenCompose(this::fenceAll));
+        return withStream(name, LogStream::delete);
     }
 
     @Override
@@ -211,63 +228,25 @@ final class StoredNamespace implements Namespace {
 
     @Override
     public CompletableFuture<Void> rename(String name, String next) {
-        return named(name, parsed -> directory.rename(parsed, new StreamName(next)));
+        Objects.requireNonNull(next, "the new name must not be null");
+        return withStream(name, stream -> stream.rename(next));
     }
 
     @Override
     public CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
         Objects.requireNonNull(change, "how shall the stream be kept? The change is null");
-        return named(
-                name,
-                parsed -> found(parsed).thenCompose(id -> {
-                    StreamRecords record = new StreamRecords(records, id, loop);
-                    return record.read(deadline())
-                            .thenCompose(now -> {
-                                StreamConfig next = change.apply(now.config());
-                                if (next.txidMode() != now.config().txidMode()
-                                        || next.initialOffset() != now.config().initialOffset()) {
-                                    throw new StreamException.Invalid(
-                                            "the txid mode and the initial offset of stream %s are fixed"
-                                                    .formatted(parsed));
-                                }
-                                return record.change(
-                                        UpkeepMutations.configure(now.config(), next), deadline(), () -> true);
-                            })
-                            .thenCompose(changed -> describe(id));
-                }));
+        return withStream(name, stream -> stream.configure(change));
     }
 
     @Override
     public CompletableFuture<StreamInfo> truncate(String name, StartPosition before) {
         check(before);
-        return named(
-                name,
-                parsed -> found(parsed)
-                        .thenCompose(id -> offset(id, before)
-                                .thenCompose(offset -> readers.resolve(id, StartPosition.offset(offset)))
-                                .thenCompose(offset -> new StreamRecords(records, id, loop)
-                                        .change(
-                                                settings.upkeep()
-                                                        .truncate(
-                                                                offset,
-                                                                loop.clock().millis()),
-                                                deadline(),
-                                                () -> true))
-                                .thenCompose(truncated -> describe(id))));
+        return withStream(name, stream -> stream.truncate(before));
     }
 
     @Override
     public CompletableFuture<StreamInfo> forceClose(String name, long sequence) {
-        return named(
-                name,
-                parsed -> found(parsed)
-                        .thenCompose(id -> new StreamRecords(records, id, loop)
-                                .change(
-                                        UpkeepMutations.forceClose(
-                                                sequence, loop.clock().millis()),
-                                        deadline(),
-                                        () -> true)
-                                .thenCompose(closed -> describe(id))));
+        return withStream(name, stream -> stream.forceClose(sequence));
     }
 
     @Override
@@ -278,33 +257,17 @@ final class StoredNamespace implements Namespace {
 
     @Override
     public CompletableFuture<List<CursorInfo>> cursors(String name) {
-        return named(
-                name,
-                parsed -> found(parsed)
-                        .thenCompose(id -> cursors.list(id, loop))
-                        .thenApply(all -> all.entrySet().stream()
-                                .map(each -> new CursorInfo(
-                                        each.getKey(),
-                                        each.getValue().getOffset(),
-                                        each.getValue().getHolder(),
-                                        each.getValue().getKept(),
-                                        each.getValue().getUpdatedMs()))
-                                .toList()));
+        return withStream(name, LogStream::cursors);
     }
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String name, String cursor) {
-        return named(name, parsed -> {
-            StreamName mark = new StreamName(cursor);
-            return found(parsed)
-                    .thenCompose(id -> cursors.delete(id, mark, loop))
-                    .handle((deleted, failure) -> {
-                        if (failure != null && !CursorNodes.absent(failure)) {
-                            throw new CompletionException(Futures.cause(failure));
-                        }
-                        return failure == null;
-                    });
-        });
+        return withStream(name, stream -> stream.deleteCursor(cursor));
+    }
+
+    /** Resolves the name once, and applies {@code operation} to that stream. */
+    private <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
+        return named(name, parsed -> found(parsed).thenCompose(id -> operation.apply(new NamedStream(this, name, id))));
     }
 
     private Deadline deadline() {
@@ -399,7 +362,80 @@ final class StoredNamespace implements Namespace {
         return onLoop(() -> cursor(id, cursor, options), StreamCursor::close);
     }
 
+    CompletableFuture<StreamInfo> delete(NamedStream stream) {
+        return named(stream.name(), name -> directory.delete(name, stream.id()).thenCompose(this::fenceAll));
+    }
+
+    CompletableFuture<Void> rename(NamedStream stream, String next) {
+        return named(
+                stream.name(), name -> directory.rename(name, stream.id(), new StreamName(next), stream.nameVersion()));
+    }
+
+    CompletableFuture<StreamInfo> configure(NamedStream stream, UnaryOperator<StreamConfig> change) {
+        Objects.requireNonNull(change, "change must not be null");
+        return named(
+                stream.name(),
+                name -> directory
+                        .configure(name, stream.id(), change, stream.nameVersion())
+                        .thenCompose(changed -> describe(stream.id())));
+    }
+
+    CompletableFuture<StreamInfo> truncate(StreamId id, StartPosition before) {
+        check(before);
+        return onLoop(
+                () -> loop.<Long>adopt(offset(id, before)
+                                .thenCompose(offset -> readers.resolve(id, StartPosition.offset(offset))))
+                        .thenCompose(offset -> change(
+                                id,
+                                settings.upkeep().truncate(offset, loop.clock().millis())))
+                        .thenCompose(truncated -> describe(id)),
+                info -> {});
+    }
+
+    CompletableFuture<StreamInfo> seal(StreamId id, WriterOptions options) {
+        check(options);
+        return onLoop(
+                () -> writer(id, options).thenCompose(StreamWriter::seal).thenCompose(done -> describe(id)),
+                info -> {});
+    }
+
+    CompletableFuture<StreamInfo> forceClose(StreamId id, long sequence) {
+        return onLoop(
+                () -> change(
+                                id,
+                                UpkeepMutations.forceClose(
+                                        sequence, loop.clock().millis()))
+                        .thenCompose(closed -> describe(id)),
+                info -> {});
+    }
+
+    CompletableFuture<List<CursorInfo>> cursors(StreamId id) {
+        return onLoop(
+                () -> directory
+                        .metadata(id)
+                        .thenCompose(live -> cursors.list(id, loop))
+                        .thenApply(all -> all.entrySet().stream()
+                                .map(each -> new CursorInfo(
+                                        each.getKey(),
+                                        each.getValue().getOffset(),
+                                        each.getValue().getHolder(),
+                                        each.getValue().getKept(),
+                                        each.getValue().getUpdatedMs()))
+                                .toList()),
+                all -> {});
+    }
+
+    CompletableFuture<Boolean> deleteCursor(NamedStream stream, String cursor) {
+        return named(
+                stream.name(),
+                name -> directory.deleteCursor(name, stream.id(), new StreamName(cursor), stream.nameVersion()));
+    }
+
     // ---- private parts
+
+    private Promise<StreamMetadata> change(StreamId id, Mutation mutation) {
+        return new StreamRecords(records, id, loop).change(mutation, deadline(), () -> true);
+    }
 
     private static void check(WriterOptions options) {
         Objects.requireNonNull(options, "a writer is opened with options, such as WriterOptions.DEFAULT");
@@ -446,9 +482,10 @@ final class StoredNamespace implements Namespace {
 
     private CompletableFuture<StreamCursor> cursor(StreamId id, String name, CursorOptions options) {
         StreamName mark = new StreamName(name);
-        String holder = instances.address() + " (" + instances.instanceId() + ")";
-        return new StreamRecords(records, id, loop)
-                .read(deadline())
+        String holder =
+                "%s (%s/%d)".formatted(instances.address(), instances.instanceId(), cursorAttempts.incrementAndGet());
+        return directory
+                .metadata(id)
                 .thenCompose(record -> CursorTaking.take(cursors, id, mark, options, holder, record.head(), loop));
     }
 

@@ -1,20 +1,19 @@
 package io.daybook.namespace.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
-import io.daybook.ledger.metadata.Versioned;
+import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Cursors as nodes of a {@link MetaStore}, below their stream. Safe from any thread; names follow the rules of streams' names. */
@@ -27,91 +26,77 @@ public final class CursorNodes {
         this.layout = layout;
     }
 
-    /** The cursor, or null if there is none. */
-    public Promise<@Nullable Versioned<CursorRecord>> read(StreamId stream, StreamName name, Loop loop) {
-        Promise<@Nullable Versioned<CursorRecord>> read = loop.promise();
-        Futures.whenDone(store.getLinearizable(path(stream, name), loop), loop, (node, failure) -> {
-            if (failure != null) {
-                read.completeExceptionally(failure);
-            } else if (node == null) {
-                read.complete(null);
-            } else {
-                try {
-                    read.complete(new Versioned<>(CursorRecord.parseFrom(node.data()), node.version()));
-                } catch (InvalidProtocolBufferException malformed) {
-                    read.completeExceptionally(new StreamException.Corrupt(
-                            "the node of cursor '%s' of stream %s cannot be read".formatted(name, stream), malformed));
-                }
-            }
-        });
-        return read;
+    /**
+     * The state of a cursor's node on which a write is conditional. The node's own version is not enough, because it
+     * starts at 0 again when a cursor is deleted and created again.
+     *
+     * @param node the version of the cursor's node
+     * @param deletions the version of its parent, which each deletion of a cursor raises
+     */
+    public record Version(int node, int deletions) {}
+
+    /** A cursor as it was read. */
+    public record Stored(CursorRecord value, Version version) {}
+
+    /** Reads a cursor; completes with null if it does not exist. */
+    public Promise<@Nullable Stored> read(StreamId stream, StreamName name, Loop loop) {
+        // The parent is read first. If that read is stale, a write fails and the caller reads again.
+        return store.get(layout.cursors(stream), loop)
+                .thenCompose(parent -> store.getLinearizable(layout.cursor(stream, name), loop)
+                        .thenApply(node -> node == null
+                                ? null
+                                : new Stored(
+                                        parse(stream, name, node),
+                                        new Version(node.version(), parent == null ? 0 : parent.version()))));
+    }
+
+    private static CursorRecord parse(StreamId stream, StreamName name, MetaStore.Node node) {
+        try {
+            return CursorRecord.parseFrom(node.data());
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new StreamException.Corrupt(
+                    "the node of cursor '%s' of stream %s cannot be read".formatted(name, stream), malformed);
+        }
     }
 
     /** Makes the cursor. Fails with NODE_EXISTS if it is there. */
     public Promise<Void> create(StreamId stream, StreamName name, CursorRecord record, Loop loop) {
-        Promise<Void> made = loop.promise();
-        CompletableFuture<String> create = store.ensure(layout.cursors(stream), loop)
-                .thenCompose(ready -> store.create(path(stream, name), record.toByteArray(), Mode.PERSISTENT, loop));
-        Futures.whenDone(create, loop, (path, failure) -> {
-            if (failure == null) {
-                made.complete(null);
-            } else {
-                made.completeExceptionally(failure);
-            }
-        });
-        return made;
+        return store.ensure(layout.cursors(stream), loop)
+                .thenCompose(
+                        ready -> store.create(layout.cursor(stream, name), record.toByteArray(), Mode.PERSISTENT, loop))
+                .thenRun(() -> {});
     }
 
     /** Changes the cursor if it still has {@code version}; completes with the new one. */
-    public Promise<Integer> replace(StreamId stream, StreamName name, CursorRecord record, int version, Loop loop) {
-        return store.cas(path(stream, name), record.toByteArray(), version, loop);
+    public Promise<Version> replace(StreamId stream, StreamName name, CursorRecord record, Version version, Loop loop) {
+        List<Op> write = List.of(
+                new Op.Set(layout.cursor(stream, name), record.toByteArray(), version.node()),
+                new Op.CheckVersion(layout.cursors(stream), version.deletions()));
+        return store.multi(write, loop).thenApply(done -> new Version(version.node() + 1, version.deletions()));
     }
 
-    /** Whether {@code failure} says that there is no such cursor. */
-    public static boolean absent(Throwable failure) {
-        return Futures.cause(failure) instanceof MetaException meta && meta.kind() == MetaException.Kind.NO_NODE;
+    /** Returns the operations that delete a cursor, as part of a transaction. */
+    List<Op> deleting(StreamId stream, StreamName name) {
+        return List.of(
+                new Op.Delete(layout.cursor(stream, name), MetaStore.ANY_VERSION),
+                new Op.Set(layout.cursors(stream), new byte[0], MetaStore.ANY_VERSION));
     }
 
-    /** Removes the cursor. Fails with NO_NODE if there is none. */
-    public Promise<Void> delete(StreamId stream, StreamName name, Loop loop) {
-        return store.delete(path(stream, name), MetaStore.ANY_VERSION, loop);
-    }
-
-    /** All cursors of a stream, by their names. */
+    /** Reads all cursors of a stream, including every one that was created before the call. */
     public Promise<TreeMap<String, CursorRecord>> list(StreamId stream, Loop loop) {
-        Promise<TreeMap<String, CursorRecord>> listed = loop.promise();
-        Futures.whenDone(store.children(layout.cursors(stream), loop), loop, (nodes, failure) -> {
-            if (failure != null) {
-                listed.completeExceptionally(failure);
-            } else {
-                next(stream, nodes == null ? List.of() : nodes, 0, new TreeMap<>(), loop, listed);
-            }
-        });
-        return listed;
-    }
-
-    private void next(
-            StreamId stream,
-            List<String> nodes,
-            int index,
-            TreeMap<String, CursorRecord> found,
-            Loop loop,
-            Promise<TreeMap<String, CursorRecord>> listed) {
-        if (index == nodes.size()) {
-            listed.complete(found);
-            return;
-        }
-        StreamName name = StreamName.unescape(nodes.get(index));
-        Futures.whenDone(read(stream, name, loop), loop, (cursor, failure) -> {
-            if (failure != null) {
-                listed.completeExceptionally(failure);
-                return;
-            }
-            if (cursor != null) { // else deleted meanwhile
-                found.put(name.value(), cursor.value());
-            }
-            next(stream, nodes, index + 1, found, loop, listed);
-        });
+        TreeMap<String, CursorRecord> found = new TreeMap<>();
+        // Plain reads can be stale, but are never older than a linearizable read that precedes them.
+        return store.getLinearizable(layout.cursors(stream), loop)
+                .thenCompose(current -> store.children(layout.cursors(stream), loop))
+                .thenCompose(nodes -> Async.forEach(loop, nodes == null ? List.<String>of() : nodes, 1, child -> {
+                    StreamName name = StreamName.unescape(child);
+                    return store.get(layout.cursor(stream, name), loop).thenAccept(node -> {
+                        if (node != null) {
+                            found.put(name.value(), parse(stream, name, node));
+                        }
+                    });
+                }))
+                .thenApply(done -> found);
     }
 
     /** The smallest offset that a kept cursor of {@code stream} has yet to read; {@link Long#MAX_VALUE} if there is none. */
@@ -129,9 +114,5 @@ public final class CursorNodes {
             }
         });
         return first;
-    }
-
-    private String path(StreamId stream, StreamName name) {
-        return layout.cursors(stream) + "/" + name.escaped();
     }
 }

@@ -1,35 +1,43 @@
 package io.daybook.namespace.metadata;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which names there are, in order. They are spread over many nodes, so that even a page of them takes all of these; what was found is kept for half a minute, for whoever asks for the next
- * page. Belongs to one loop, like every call it makes.
+ * Lists stream names in order. Every page reflects all changes that were acknowledged before it was requested.
+ *
+ * <p>Names are spread over up to 256 buckets, and each page needs all of them. While a client is paging, the names stay
+ * cached, and only the buckets whose children have changed are listed again.
+ *
+ * <p>Thread safety: belongs to one loop.
  */
 public final class NameListing {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final Duration KEPT = Duration.ofSeconds(30);
-    private static final long PAUSE_NANOS = 100_000_000;
-    private static final int AT_ONCE = 32; // nodes that are read
+    private static final Duration CACHE_LIFETIME = Duration.ofSeconds(30);
+    private static final int PARALLELISM = 32;
+    private static final Snapshot EMPTY = new Snapshot(Map.of(), List.of());
 
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final Loop loop;
-    private @Nullable List<String> known; // all names, sorted
-    private Loop.@Nullable Timer forgetting;
+    private Snapshot cached = EMPTY;
+    private Loop.@Nullable Timer eviction;
+
+    private record Bucket(String id, int childrenVersion, List<String> names) {}
+
+    private record Snapshot(Map<String, Bucket> buckets, List<String> sortedNames) {}
 
     public NameListing(MetaStore store, NamespaceLayout layout, Loop loop) {
         this.store = store;
@@ -42,38 +50,69 @@ public final class NameListing {
         return page(prefix, "", Integer.MAX_VALUE);
     }
 
-    /**
-     * The first {@code most} of the names that start with {@code prefix} and come after {@code after}. With an empty {@code after} they are as of now, else perhaps as of half a minute ago.
-     */
+    /** Lists the first {@code most} names that start with {@code prefix} and sort after {@code after}. */
     public Promise<List<String>> page(String prefix, String after, int most) {
-        Promise<List<String>> page = loop.promise();
-        List<String> found = after.isEmpty() ? null : known;
-        if (found != null) {
-            page.complete(cut(found, prefix, after, most));
+        return read(after.isEmpty() ? EMPTY : cached).thenApply(snapshot -> {
+            List<String> page = cut(snapshot.sortedNames(), prefix, after, most);
+            if (page.size() == most) {
+                cache(snapshot);
+            }
             return page;
-        }
-        Promise<List<String>> all = loop.promise();
-        new Reading(all).start();
-        Futures.whenDone(all, loop, (names, failure) -> {
-            if (names == null) {
-                page.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
-                return;
-            }
-            List<String> cut = cut(names, prefix, after, most);
-            if (cut.size() == most) { // there may be another page
-                keep(names);
-            }
-            page.complete(cut);
         });
-        return page;
     }
 
-    private void keep(List<String> names) {
-        known = names;
-        if (forgetting != null) {
-            forgetting.cancel();
+    private Promise<Snapshot> read(Snapshot previous) {
+        // Plain reads can be stale, but are never older than a linearizable read that precedes them.
+        return retrying(() -> store.getLinearizable(layout.names(), loop)
+                        .thenCompose(current -> store.children(layout.names(), loop)))
+                .thenCompose(ids -> Async.map(
+                        loop,
+                        ids == null ? List.<String>of() : ids,
+                        PARALLELISM,
+                        id -> retrying(() -> readBucket(id, previous.buckets().get(id)))))
+                .thenApply(buckets -> merge(buckets, previous));
+    }
+
+    private Promise<Bucket> readBucket(String id, @Nullable Bucket previous) {
+        String path = layout.nameBucket(id);
+        return store.get(path, loop).thenCompose(node -> {
+            int version = node == null ? -1 : node.childrenVersion();
+            if (previous != null && previous.childrenVersion() == version) {
+                return loop.completed(previous);
+            }
+            return store.children(path, loop).thenApply(nodes -> new Bucket(id, version, unescape(nodes)));
+        });
+    }
+
+    private static List<String> unescape(@Nullable List<String> nodes) {
+        return nodes == null
+                ? List.of()
+                : nodes.stream().map(node -> StreamName.unescape(node).value()).toList();
+    }
+
+    private static Snapshot merge(List<Bucket> buckets, Snapshot previous) {
+        Map<String, Bucket> byId = new TreeMap<>();
+        buckets.forEach(bucket -> byId.put(bucket.id(), bucket));
+        return byId.equals(previous.buckets())
+                ? previous
+                : new Snapshot(
+                        byId,
+                        buckets.stream()
+                                .flatMap(bucket -> bucket.names().stream())
+                                .sorted()
+                                .toList());
+    }
+
+    private <T extends @Nullable Object> Promise<T> retrying(Supplier<Promise<T>> attempt) {
+        return MetadataRetry.run(loop, "list streams", Outcome.NOT_APPLIED, attempt);
+    }
+
+    private void cache(Snapshot snapshot) {
+        cached = snapshot;
+        if (eviction != null) {
+            eviction.cancel();
         }
-        forgetting = loop.schedule(KEPT.toNanos(), () -> known = null);
+        eviction = loop.schedule(CACHE_LIFETIME.toNanos(), () -> cached = EMPTY);
     }
 
     private static List<String> cut(List<String> names, String prefix, String after, int most) {
@@ -94,66 +133,5 @@ public final class NameListing {
             watches.add(store.watch(layout.nameBucket(HexFormat.of().toHexDigits((byte) bucket)), changed, loop));
         }
         return () -> watches.forEach(MetaStore.Watch::close);
-    }
-
-    /** Reads all nodes that hold names, many at a time. */
-    private final class Reading {
-        private final Deadline deadline = Deadline.after(loop.clock(), PATIENCE);
-        private final Promise<List<String>> all;
-        private final List<String> names = new ArrayList<>();
-        private List<String> buckets = List.of();
-        private int next;
-        private int underWay;
-
-        Reading(Promise<List<String>> all) {
-            this.all = all;
-        }
-
-        void start() {
-            Futures.whenDone(store.children(layout.names(), loop), loop, (found, failure) -> {
-                if (failure != null) {
-                    again(failure, this::start);
-                } else {
-                    buckets = found == null ? List.of() : found;
-                    readOn();
-                }
-            });
-        }
-
-        private void readOn() {
-            while (underWay < AT_ONCE && next < buckets.size()) {
-                underWay++;
-                read(buckets.get(next++));
-            }
-            if (underWay == 0) {
-                names.sort(null);
-                all.complete(names);
-            }
-        }
-
-        private void read(String bucket) {
-            Futures.whenDone(store.children(layout.nameBucket(bucket), loop), loop, (found, failure) -> {
-                if (failure != null) {
-                    again(failure, () -> read(bucket));
-                    return;
-                }
-                if (found != null) {
-                    found.forEach(node -> names.add(StreamName.unescape(node).value()));
-                }
-                underWay--;
-                readOn();
-            });
-        }
-
-        private void again(Throwable failure, Runnable step) {
-            if (failure instanceof StreamException) {
-                all.completeExceptionally(failure);
-            } else if (deadline.expired(loop.clock())) {
-                all.completeExceptionally(new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED, "the names could not be read: " + failure.getMessage(), failure));
-            } else {
-                loop.schedule(PAUSE_NANOS, step);
-            }
-        }
     }
 }

@@ -84,6 +84,15 @@ public record NamespaceLayout(String root) {
         return root + "/cursors/" + id.toString().substring(14) + "/" + id;
     }
 
+    String cursor(StreamId id, StreamName cursor) {
+        return cursors(id) + "/" + cursor.escaped();
+    }
+
+    /** Holds the instance id of the cluster that the namespace belongs to. */
+    public String cluster() {
+        return root + "/cluster";
+    }
+
     /** Ephemeral: the janitor at work. */
     public String leader() {
         return root + "/leader";

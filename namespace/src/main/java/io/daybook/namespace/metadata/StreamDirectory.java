@@ -1,138 +1,296 @@
 package io.daybook.namespace.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
-import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataFormat;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.NameRecord;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
 import io.daybook.stream.metadata.proto.TrashRecord;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Which names exist and which streams they mean. A name and its stream's record come and go in one transaction; a lost reply is answered by reading
- * back (R7). Belongs to one loop, like every call it makes.
+ * Creates, finds, renames, configures and deletes streams. A name and the metadata of its stream change in one
+ * transaction. Changes address the stream by id, and a {@link NameGuard} keeps a retry from applying them twice.
+ *
+ * <p>All operations fail with Unavailable if the metadata store does not respond in time. A {@code nameVersion} is the
+ * version that the name must have for the change to be applied; if it has another, the operation fails with
+ * ConditionFailed.
+ *
+ * <p>Thread safety: belongs to one loop.
  */
 public final class StreamDirectory {
-    private static final long PAUSE_NANOS = 100_000_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Logger LOG = LoggerFactory.getLogger(StreamDirectory.class);
 
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final StreamNodes records;
+    private final CursorNodes cursors;
     private final Entropy entropy;
     private final Loop loop;
+    private final NameLookups lookups;
 
     public StreamDirectory(MetaStore store, NamespaceLayout layout, StreamNodes records, Entropy entropy, Loop loop) {
         this.store = store;
         this.layout = layout;
         this.records = records;
+        this.cursors = new CursorNodes(store, layout);
         this.entropy = entropy;
         this.loop = loop;
+        this.lookups = new NameLookups(name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
     }
 
-    /** Makes a stream. Fails with AlreadyExists, Unavailable. */
-    public Promise<StreamId> create(StreamName name, StreamConfig config) {
-        Promise<StreamId> created = loop.promise();
-        new Creation(name, config, deadline(), created).start();
-        return created;
-    }
-
-    /** The stream of that name, or null. Fails with Unavailable. */
+    /** Returns the id of the stream that has this name at some moment after the call, or null. */
     public Promise<@Nullable StreamId> find(StreamName name) {
-        Promise<@Nullable StreamId> found = loop.promise();
-        lookUp(name, deadline(), found);
-        return found;
+        return lookups.find(name);
     }
 
-    /** What the stream is called now. Fails with Deleted, Unavailable. */
-    public Promise<String> nameOf(StreamId id) {
-        Promise<String> name = loop.promise();
-        Futures.whenDone(new StreamRecords(records, id, loop).read(deadline()), loop, (record, failure) -> {
-            if (record == null) {
-                name.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
-            } else if (record.state() == LifeState.DELETING) {
-                name.completeExceptionally(new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(record.name())));
-            } else {
-                name.complete(record.name());
-            }
-        });
-        return name;
+    /** Returns the current metadata of a stream. Fails with Deleted. */
+    public Promise<StreamMetadata> metadata(StreamId id) {
+        return read("read the metadata of stream " + id, () -> readLive(id).thenApply(Versioned::value));
     }
 
-    /** How streams are kept that are made without saying so. */
+    /** Returns the default configuration of new streams. */
     public Promise<StreamConfig> defaults() {
-        Promise<StreamConfig> defaults = loop.promise();
-        defaults(deadline(), defaults);
-        return defaults;
+        return read("read the default configuration", () -> store.getLinearizable(layout.config(), loop))
+                .thenApply(this::policy)
+                .thenApply(policy -> policy.hasDefaults()
+                        ? StreamMetadataFormat.config(policy.getDefaults())
+                        : StreamConfig.DEFAULT);
     }
 
-    private void defaults(Deadline deadline, Promise<StreamConfig> defaults) {
-        Futures.whenDone(store.getLinearizable(layout.config(), loop), loop, (node, failure) -> {
-            if (failure != null) {
-                again(failure, deadline, () -> defaults(deadline, defaults), defaults::completeExceptionally);
-                return;
-            }
-            try {
-                NamespacePolicy policy = policy(node);
-                defaults.complete(
-                        policy.hasDefaults()
-                                ? StreamMetadataFormat.config(policy.getDefaults())
-                                : StreamConfig.DEFAULT);
-            } catch (StreamException unreadable) {
-                defaults.completeExceptionally(unreadable);
-            }
-        });
-    }
-
-    /** Keeps new streams so, unless they are made otherwise. */
+    /** Sets the default configuration of new streams. */
     public Promise<Void> setDefaults(StreamConfig next) {
-        Promise<Void> set = loop.promise();
-        setDefaults(next, deadline(), set);
-        return set;
+        return change(
+                "set the default configuration",
+                () -> store.ensure(layout.config(), loop)
+                        .thenCompose(created -> store.getLinearizable(layout.config(), loop))
+                        .thenCompose(node -> {
+                            NamespacePolicy before = policy(node);
+                            NamespacePolicy after = before.toBuilder()
+                                    .setFormat(1)
+                                    .setDefaults(StreamMetadataFormat.settings(next, before.getDefaults()))
+                                    .build();
+                            int version = node == null ? MetaStore.ANY_VERSION : node.version();
+                            return store.cas(layout.config(), after.toByteArray(), version, loop);
+                        })
+                        .thenRun(() -> {}));
     }
 
-    private void setDefaults(StreamConfig next, Deadline deadline, Promise<Void> set) {
-        CompletableFuture<Integer> written = store.ensure(layout.config(), loop)
-                .thenCompose(made -> store.getLinearizable(layout.config(), loop))
-                .thenCompose(node -> {
-                    NamespacePolicy before = policy(node);
-                    NamespacePolicy after = before.toBuilder()
-                            .setFormat(1)
-                            .setDefaults(StreamMetadataFormat.settings(next, before.getDefaults()))
-                            .build();
-                    int version = node == null ? MetaStore.ANY_VERSION : node.version();
-                    return store.cas(layout.config(), after.toByteArray(), version, loop);
+    /** Creates a stream. Fails with AlreadyExists. */
+    public Promise<StreamId> create(StreamName name, StreamConfig config, OptionalLong nameVersion) {
+        return change(
+                "create stream '%s'".formatted(name), new Creation(name, config, guard(name, nameVersion))::attempt);
+    }
+
+    /**
+     * Frees the name and marks the stream as deleted, after which its owner can no longer change it. Succeeds also if
+     * the stream is marked already. Fails with NotFound if it has another name or has been purged.
+     *
+     * @return a promise of the marked metadata
+     */
+    public Promise<StreamMetadata> delete(StreamName name, StreamId id) {
+        return change(
+                        "delete stream '%s'".formatted(name),
+                        () -> store.ensure(layout.trashFolder(), loop)
+                                .thenCompose(created -> records.readLinearizable(id, loop))
+                                .thenCompose(found -> {
+                                    if (found == null || !found.value().name().equals(name.value())) {
+                                        throw notCalled(name, id);
+                                    }
+                                    return found.value().state() == LifeState.DELETING
+                                            ? loop.completed(found.value())
+                                            : markDeleted(name, found);
+                                }))
+                .thenApply(deleted -> {
+                    LOG.info("deleted a stream on request: stream={} id={}", name, id);
+                    return deleted;
                 });
-        Futures.whenDone(written, loop, (version, failure) -> {
-            if (failure == null) {
-                set.complete(null);
-            } else {
-                again(failure, deadline, () -> setDefaults(next, deadline, set), set::completeExceptionally);
+    }
+
+    private Promise<StreamMetadata> markDeleted(StreamName name, Versioned<StreamMetadata> found) {
+        StreamMetadata marked = found.value().deleting();
+        byte[] trash = TrashRecord.newBuilder()
+                .setStreamId(marked.id().value())
+                .setName(name.value())
+                .setDeletedMs(loop.clock().millis())
+                .build()
+                .toByteArray();
+        List<Op> all = new ArrayList<>(records.writing(marked, found.version()));
+        all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
+        all.add(new Op.Create(layout.trash(marked.id()), trash, Mode.PERSISTENT));
+        all.add(NameGuard.raise(layout, name));
+        return store.multi(all, loop).thenApply(done -> marked);
+    }
+
+    /** Renames a stream. Succeeds also if it is called {@code next} already. Fails with NotFound, AlreadyExists. */
+    public Promise<Void> rename(StreamName name, StreamId id, StreamName next, OptionalLong nameVersion) {
+        NameGuard guard = guard(name, nameVersion);
+        return change(
+                "rename stream '%s'".formatted(name),
+                () -> guard.read()
+                        .thenCompose(read -> records.readLinearizable(id, loop))
+                        .thenCompose(found -> {
+                            if (found != null
+                                    && found.value().name().equals(next.value())
+                                    && (isLive(found) || guard.inDoubt())) {
+                                return loop.completed(null);
+                            }
+                            if (found == null
+                                    || !isLive(found)
+                                    || !found.value().name().equals(name.value())) {
+                                throw guard.inDoubt() ? inDoubt("rename", name) : notCalled(name, id);
+                            }
+                            return store.ensure(layout.nameBucket(next.bucket()), loop)
+                                    .thenCompose(created -> moveName(guard, name, next, found));
+                        }));
+    }
+
+    private Promise<Void> moveName(NameGuard guard, StreamName name, StreamName next, Versioned<StreamMetadata> found) {
+        List<Op> all = new ArrayList<>(records.writing(found.value().named(next.value()), found.version()));
+        all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
+        all.add(createName(next, found.value().id()));
+        return guard.writeAndRaise(all)
+                .recoverWith(
+                        MetaException.class,
+                        failure -> loop.failed(failure.kind() == Kind.NODE_EXISTS ? alreadyExists(next) : failure));
+    }
+
+    /**
+     * Changes the configuration of a stream. Fails with Deleted, and with Invalid if another request changes it
+     * concurrently.
+     *
+     * @param change called once, with the current configuration
+     */
+    public Promise<Void> configure(
+            StreamName name, StreamId id, UnaryOperator<StreamConfig> change, OptionalLong nameVersion) {
+        NameGuard guard = guard(name, nameVersion);
+        return metadata(id).thenCompose(current -> {
+            StreamConfig next = change.apply(current.config());
+            if (next.txidMode() != current.config().txidMode()
+                    || next.initialOffset() != current.config().initialOffset()) {
+                throw new StreamException.Invalid(
+                        "the txid mode and the initial offset of stream %s are fixed".formatted(name));
+            }
+            Mutation mutation = UpkeepMutations.configure(current.config(), next);
+            return change(
+                    "configure stream '%s'".formatted(name),
+                    () -> guard.read().thenCompose(read -> readLive(id)).thenCompose(found -> {
+                        if (mutation.done(found.value())) {
+                            return loop.completed(null);
+                        }
+                        StreamException refusal = mutation.refusal(found.value());
+                        if (refusal != null) {
+                            throw guard.inDoubt() ? inDoubt("configuration", name) : refusal;
+                        }
+                        return guard.writeAndRaise(records.writing(mutation.apply(found.value()), found.version()));
+                    }));
+        });
+    }
+
+    /** Deletes a cursor, and completes with whether it existed. */
+    public Promise<Boolean> deleteCursor(StreamName name, StreamId id, StreamName cursor, OptionalLong nameVersion) {
+        NameGuard guard = guard(name, nameVersion);
+        return change(
+                "delete cursor '%s' of stream '%s'".formatted(cursor, name),
+                () -> guard.read()
+                        .thenCompose(read -> store.getLinearizable(layout.cursor(id, cursor), loop))
+                        .thenCompose(node -> node == null
+                                ? loop.completed(guard.inDoubt())
+                                : guard.writeAndRaise(cursors.deleting(id, cursor))
+                                        .thenApply(done -> true)));
+    }
+
+    /** Returns the failure for a name that no stream has. */
+    public static StreamException notFound(StreamName name) {
+        return new StreamException.NotFound("there is no stream '%s'; create it first".formatted(name));
+    }
+
+    private static StreamException notCalled(StreamName name, StreamId id) {
+        return new StreamException.NotFound(
+                "stream %s is not called '%s': it was deleted or renamed; look the name up again".formatted(id, name));
+    }
+
+    private static StreamException alreadyExists(StreamName name) {
+        return new StreamException.AlreadyExists(
+                "there is a stream '%s' already; open it, or choose another name".formatted(name));
+    }
+
+    private static StreamException inDoubt(String change, StreamName name) {
+        return new StreamException.Unavailable(
+                Outcome.UNKNOWN,
+                "the %s of stream '%s' may have been applied before another request changed the stream; check it before you retry"
+                        .formatted(change, name),
+                null);
+    }
+
+    private NameGuard guard(StreamName name, OptionalLong nameVersion) {
+        return new NameGuard(store, layout, name, nameVersion, loop);
+    }
+
+    private <T extends @Nullable Object> Promise<T> read(String what, Supplier<Promise<T>> attempt) {
+        return MetadataRetry.run(loop, what, Outcome.NOT_APPLIED, attempt);
+    }
+
+    private <T extends @Nullable Object> Promise<T> change(String what, Supplier<Promise<T>> attempt) {
+        return MetadataRetry.run(loop, what, Outcome.UNKNOWN, attempt);
+    }
+
+    private Promise<@Nullable StreamId> readName(StreamName name) {
+        return store.getLinearizable(layout.name(name), loop).thenApply(node -> {
+            try {
+                return node == null
+                        ? null
+                        : new StreamId(NameRecord.parseFrom(node.data()).getStreamId());
+            } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
+                throw new StreamException.Corrupt(
+                        "the node of the name '%s' cannot be read".formatted(name), malformed);
             }
         });
+    }
+
+    private Promise<Versioned<StreamMetadata>> readLive(StreamId id) {
+        return records.readLinearizable(id, loop).thenApply(found -> {
+            if (found == null || !isLive(found)) {
+                throw new StreamException.Deleted(
+                        Outcome.NOT_APPLIED,
+                        "stream %s has been deleted"
+                                .formatted(found == null ? id : found.value().name()));
+            }
+            return found;
+        });
+    }
+
+    private static boolean isLive(Versioned<StreamMetadata> found) {
+        return found.value().state() != LifeState.DELETING;
+    }
+
+    private Op createName(StreamName name, StreamId id) {
+        byte[] data = NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
+        return new Op.Create(layout.name(name), data, Mode.PERSISTENT);
     }
 
     private NamespacePolicy policy(MetaStore.@Nullable Node node) {
@@ -144,306 +302,71 @@ public final class StreamDirectory {
         }
     }
 
-    /**
-     * Takes the name away and marks the record, in one transaction; completes with the record as marked. Fails with NotFound, Unavailable. From then on the
-     * owner's changes are refused and the name is free.
-     */
-    public Promise<StreamMetadata> delete(StreamName name) {
-        Promise<StreamMetadata> deleted = loop.promise();
-        Deadline deadline = deadline();
-        Promise<@Nullable StreamId> found = loop.promise();
-        lookUp(name, deadline, found);
-        Futures.whenDone(found, loop, (id, failure) -> {
-            if (failure != null) {
-                deleted.completeExceptionally(failure);
-            } else if (id == null) {
-                deleted.completeExceptionally(notFound(name));
-            } else {
-                new Deletion(name, id, deadline, deleted).start();
-            }
-        });
-        return deleted;
-    }
-
-    /** Gives the stream called {@code name} the name {@code next}, in one transaction. Fails with NotFound, AlreadyExists, Unavailable. */
-    public Promise<Void> rename(StreamName name, StreamName next) {
-        Promise<Void> renamed = loop.promise();
-        Deadline deadline = deadline();
-        Promise<@Nullable StreamId> found = loop.promise();
-        lookUp(name, deadline, found);
-        Futures.whenDone(found, loop, (id, failure) -> {
-            if (failure != null) {
-                renamed.completeExceptionally(failure);
-            } else if (id == null) {
-                renamed.completeExceptionally(notFound(name));
-            } else if (name.equals(next)) {
-                renamed.complete(null);
-            } else {
-                new Renaming(name, next, id, deadline, renamed).start();
-            }
-        });
-        return renamed;
-    }
-
-    /** The answer for a name that means nothing. */
-    public static StreamException notFound(StreamName name) {
-        return new StreamException.NotFound("there is no stream '%s'; create it first".formatted(name));
-    }
-
-    private Deadline deadline() {
-        return Deadline.after(loop.clock(), PATIENCE);
-    }
-
-    private void lookUp(StreamName name, Deadline deadline, Promise<@Nullable StreamId> found) {
-        Futures.whenDone(store.getLinearizable(layout.name(name), loop), loop, (node, failure) -> {
-            if (failure != null) {
-                again(failure, deadline, () -> lookUp(name, deadline, found), found::completeExceptionally);
-            } else if (node == null) {
-                found.complete(null);
-            } else {
-                try {
-                    found.complete(
-                            new StreamId(NameRecord.parseFrom(node.data()).getStreamId()));
-                } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
-                    found.completeExceptionally(new StreamException.Corrupt(
-                            "the node of the name '%s' cannot be read".formatted(name), malformed));
-                }
-            }
-        });
-    }
-
-    /** Tries again after a pause, unless the time is up or it cannot help. */
-    private void again(Throwable failure, Deadline deadline, Runnable step, Consumer<Throwable> giveUp) {
-        if (failure instanceof StreamException) {
-            giveUp.accept(failure);
-        } else if (deadline.expired(loop.clock()) || kind(failure) == MetaException.Kind.REFUSED) {
-            giveUp.accept(new StreamException.Unavailable(
-                    Outcome.UNKNOWN, "the metadata store did not do it: " + failure.getMessage(), failure));
-        } else {
-            loop.schedule(PAUSE_NANOS, step);
-        }
-    }
-
-    private static MetaException.@Nullable Kind kind(Throwable failure) {
-        return failure instanceof MetaException meta ? meta.kind() : null;
-    }
-
+    /** The attempts to create one stream. */
     private final class Creation {
         private final StreamName name;
         private final StreamConfig config;
-        private final Deadline deadline;
-        private final Promise<StreamId> created;
+        private final NameGuard guard;
         private StreamId id = newId();
 
-        Creation(StreamName name, StreamConfig config, Deadline deadline, Promise<StreamId> created) {
+        Creation(StreamName name, StreamConfig config, NameGuard guard) {
             this.name = name;
             this.config = config;
-            this.deadline = deadline;
-            this.created = created;
+            this.guard = guard;
         }
 
-        /** The folders are there, but for the first streams of a namespace: to look first would cost every stream two round trips. */
-        void start() {
-            write(this::makeFolders);
+        /** After a lost response the id decides, not the name: the stream may have been renamed or deleted since. */
+        Promise<StreamId> attempt() {
+            return guard.read()
+                    .thenCompose(read -> guard.inDoubt() ? exists() : loop.completed(false))
+                    .thenCompose(created -> created ? loop.<Void>completed(null) : write())
+                    .thenApply(done -> id);
         }
 
-        private void makeFolders() {
-            Futures.whenDone(store.ensure(layout.nameBucket(name.bucket()), loop), loop, (made, failure) -> {
-                if (failure != null) {
-                    again(failure, deadline, this::start, created::completeExceptionally);
-                    return;
-                }
-                Futures.whenDone(store.ensure(layout.streamBucket(id), loop), loop, (also, unmade) -> {
-                    if (unmade != null) {
-                        again(unmade, deadline, this::start, created::completeExceptionally);
-                    } else {
-                        write(null);
-                    }
-                });
-            });
+        private Promise<Boolean> exists() {
+            return store.getLinearizable(layout.stream(id), loop).thenApply(node -> node != null);
         }
 
-        /** {@code withoutFolder}: what to do where a folder is missing; null if it was just made. */
-        private void write(@Nullable Runnable withoutFolder) {
-            StreamMetadata record = StreamMetadata.created(
+        /** Parent nodes are created only when they turn out to be missing, which saves most streams two writes. */
+        private Promise<Void> write() {
+            return writeNodes()
+                    .recoverWith(
+                            MetaException.class,
+                            failure -> failure.kind() != Kind.NO_NODE
+                                    ? loop.failed(failure)
+                                    : store.ensure(layout.nameBucket(name.bucket()), loop)
+                                            .thenCompose(created -> store.ensure(layout.streamBucket(id), loop))
+                                            .thenCompose(created -> writeNodes()))
+                    .recoverWith(
+                            MetaException.class,
+                            failure ->
+                                    failure.kind() == Kind.NODE_EXISTS ? onCollision(failure) : loop.failed(failure));
+        }
+
+        private Promise<Void> writeNodes() {
+            StreamMetadata metadata = StreamMetadata.created(
                     id, name.value(), config, loop.clock().millis());
-            byte[] mapping =
-                    NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
-            List<Op> both = List.of(
-                    new Op.Create(layout.name(name), mapping, Mode.PERSISTENT),
-                    new Op.Create(layout.stream(id), StreamMetadataFormat.encode(record), Mode.PERSISTENT));
-            Futures.whenDone(store.multi(both, loop), loop, (done, failure) -> {
-                if (failure == null) {
-                    created.complete(id);
-                } else if (withoutFolder != null && kind(failure) == MetaException.Kind.NO_NODE) {
-                    withoutFolder.run(); // refused as a whole: nothing was written
-                } else {
-                    readBack(failure);
-                }
-            });
+            return guard.write(List.of(
+                    createName(name, id),
+                    new Op.Create(layout.stream(id), StreamMetadataFormat.encode(metadata), Mode.PERSISTENT)));
         }
 
-        /** Whatever went wrong: the name tells. */
-        private void readBack(Throwable failure) {
-            Promise<@Nullable StreamId> found = loop.promise();
-            lookUp(name, deadline, found);
-            Futures.whenDone(found, loop, (owner, unread) -> {
-                if (unread != null) {
-                    created.completeExceptionally(unread);
-                } else if (owner != null && owner.equals(id)) {
-                    created.complete(id); // it happened, only the reply was lost
-                } else if (owner != null) {
-                    created.completeExceptionally(new StreamException.AlreadyExists(
-                            "there is a stream '%s' already; open it, or choose another name".formatted(name)));
-                } else {
-                    if (kind(failure) == MetaException.Kind.NODE_EXISTS) {
-                        id = newId(); // another stream has our number
-                    }
-                    again(failure, deadline, this::start, created::completeExceptionally);
+        private Promise<Void> onCollision(MetaException failure) {
+            return readName(name).thenAccept(holder -> {
+                if (holder != null && !(guard.inDoubt() && holder.equals(id))) {
+                    throw alreadyExists(name);
                 }
+                if (!guard.inDoubt()) {
+                    // Another stream may have the same id.
+                    id = newId();
+                }
+                throw failure;
             });
         }
 
         private StreamId newId() {
             long number = entropy.nextLong();
             return new StreamId(number == 0 ? 1 : number);
-        }
-    }
-
-    private final class Deletion {
-        private final StreamName name;
-        private final StreamId id;
-        private final Deadline deadline;
-        private final Promise<StreamMetadata> deleted;
-
-        Deletion(StreamName name, StreamId id, Deadline deadline, Promise<StreamMetadata> deleted) {
-            this.name = name;
-            this.id = id;
-            this.deadline = deadline;
-            this.deleted = deleted;
-        }
-
-        void start() {
-            Futures.whenDone(store.ensure(layout.trashFolder(), loop), loop, (made, failure) -> {
-                if (failure != null) {
-                    again(failure, deadline, this::start, deleted::completeExceptionally);
-                } else {
-                    read();
-                }
-            });
-        }
-
-        private void read() {
-            Futures.whenDone(records.readLinearizable(id, loop), loop, (found, failure) -> {
-                if (failure != null) {
-                    again(failure, deadline, this::read, deleted::completeExceptionally);
-                } else if (found == null) {
-                    deleted.completeExceptionally(notFound(name)); // a janitor has finished with it meanwhile
-                } else if (found.value().state() == LifeState.DELETING) {
-                    deleted.complete(found.value()); // by us with a lost reply, or by another: the same to the caller
-                } else if (!found.value().name().equals(name.value())) {
-                    deleted.completeExceptionally(notFound(name)); // the name is another stream's by now, or nobody's
-                } else {
-                    write(found);
-                }
-            });
-        }
-
-        private void write(Versioned<StreamMetadata> found) {
-            StreamMetadata marked = found.value().deleting();
-            byte[] trash = TrashRecord.newBuilder()
-                    .setStreamId(id.value())
-                    .setName(name.value())
-                    .setDeletedMs(loop.clock().millis())
-                    .build()
-                    .toByteArray();
-            List<Op> all = new ArrayList<>(records.writing(marked, found.version()));
-            all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
-            all.add(new Op.Create(layout.trash(id), trash, Mode.PERSISTENT));
-            Futures.whenDone(store.multi(all, loop), loop, (done, failure) -> {
-                if (failure == null) {
-                    deleted.complete(marked);
-                } else if (kind(failure) == MetaException.Kind.BAD_VERSION) {
-                    read(); // the owner wrote meanwhile
-                } else {
-                    again(failure, deadline, this::read, deleted::completeExceptionally);
-                }
-            });
-        }
-    }
-
-    private final class Renaming {
-        private final StreamName name;
-        private final StreamName next;
-        private final StreamId id;
-        private final Deadline deadline;
-        private final Promise<Void> renamed;
-
-        Renaming(StreamName name, StreamName next, StreamId id, Deadline deadline, Promise<Void> renamed) {
-            this.name = name;
-            this.next = next;
-            this.id = id;
-            this.deadline = deadline;
-            this.renamed = renamed;
-        }
-
-        /** Looks who has the new name first: after a lost reply that tells whether it was us. */
-        void start() {
-            Promise<@Nullable StreamId> found = loop.promise();
-            lookUp(next, deadline, found);
-            Futures.whenDone(found, loop, (holder, failure) -> {
-                if (failure != null) {
-                    renamed.completeExceptionally(failure);
-                } else if (id.equals(holder)) {
-                    renamed.complete(null);
-                } else if (holder != null) {
-                    renamed.completeExceptionally(new StreamException.AlreadyExists(
-                            "there is a stream '%s' already; choose another name".formatted(next)));
-                } else {
-                    read();
-                }
-            });
-        }
-
-        private void read() {
-            String folder = layout.nameBucket(next.bucket());
-            Futures.whenDone(
-                    store.ensure(folder, loop).thenCompose(made -> records.readLinearizable(id, loop)),
-                    loop,
-                    (found, failure) -> {
-                        if (failure != null) {
-                            again(failure, deadline, this::start, renamed::completeExceptionally);
-                        } else if (found == null
-                                || found.value().state() == LifeState.DELETING
-                                || !found.value().name().equals(name.value())) {
-                            renamed.completeExceptionally(notFound(name));
-                        } else {
-                            write(found);
-                        }
-                    });
-        }
-
-        private void write(Versioned<StreamMetadata> found) {
-            byte[] mapping =
-                    NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
-            List<Op> all = new ArrayList<>(List.of(
-                    new Op.Create(layout.name(next), mapping, Mode.PERSISTENT),
-                    new Op.Delete(layout.name(name), MetaStore.ANY_VERSION)));
-            try {
-                all.addAll(records.writing(found.value().named(next.value()), found.version()));
-            } catch (StreamException tooLarge) {
-                renamed.completeExceptionally(tooLarge);
-                return;
-            }
-            Futures.whenDone(store.multi(all, loop), loop, (done, failure) -> {
-                if (failure == null) {
-                    renamed.complete(null);
-                } else if (kind(failure) == MetaException.Kind.NO_NODE) {
-                    renamed.completeExceptionally(notFound(name)); // renamed or deleted meanwhile
-                } else {
-                    again(failure, deadline, this::start, renamed::completeExceptionally);
-                }
-            });
         }
     }
 }

@@ -61,6 +61,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -214,6 +215,7 @@ class MisuseTest {
         Map<Type, Supplier<Object>> values = Map.ofEntries(
                 Map.entry(long.class, () -> 0L),
                 Map.entry(int.class, () -> 1),
+                Map.entry(OptionalLong.class, OptionalLong::empty),
                 Map.entry(Duration.class, () -> Duration.ofMillis(1)),
                 Map.entry(ByteBuf.class, MisuseTest::payload),
                 Map.entry(Runnable.class, () -> (Runnable) () -> {}),

@@ -1,0 +1,175 @@
+package io.daybook.namespace.metadata;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Binds a namespace to one cluster, so that clusters that share a metadata store never use each other's streams.
+ *
+ * <p>The namespace's {@code cluster} node holds the instance id of its cluster. A cluster that finds the path bound to
+ * another one keeps its namespace of that name below {@code <stream root>/.clusters/<instance id>}.
+ *
+ * <p>Earlier releases wrote no binding. A cluster adopts such a namespace if it holds the ledgers of its streams. If
+ * the ledgers do not decide, because there are none or only some are in this cluster, it adopts the namespace only if
+ * no other cluster uses the store. Otherwise an operator has to {@linkplain #adopt decide}.
+ *
+ * <p>Thread safety: the methods may be called from any thread, and complete on the loop.
+ */
+public final class ClusterBinding {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
+    private static final List<String> CONTENT = List.of("streams", "access", "config");
+
+    private final MetaStore store;
+    private final ClusterLayout cluster;
+    private final LedgerClient ledgers;
+    private final String streamRoot;
+    private final String clusterId;
+    private final NamespaceLayout primary;
+    private final NamespaceLayout separate;
+    private final Loop loop;
+
+    private enum Verdict {
+        OURS,
+        FOREIGN,
+        UNDECIDED
+    }
+
+    public ClusterBinding(
+            MetaStore store,
+            ClusterLayout cluster,
+            LedgerClient ledgers,
+            String streamRoot,
+            String namespace,
+            Loop loop) {
+        this.store = store;
+        this.cluster = cluster;
+        this.ledgers = ledgers;
+        this.streamRoot = streamRoot;
+        // Clusters of very old BookKeeper releases have no instance id.
+        this.clusterId = Objects.requireNonNullElse(
+                cluster.instanceId(), "root" + cluster.root().replace('/', ':'));
+        this.primary = NamespaceLayout.of(streamRoot, namespace);
+        this.separate = NamespaceLayout.of(streamRoot + "/.clusters/" + clusterId, namespace);
+        this.loop = loop;
+    }
+
+    /**
+     * Returns the paths of this cluster's namespace, which is bound on first use. Fails with Invalid if it cannot be
+     * decided which cluster an unbound namespace belongs to, and with Unavailable.
+     */
+    public Promise<NamespaceLayout> resolve() {
+        return retrying(() -> owner(primary)
+                .thenCompose(owner -> clusterId.equals(owner)
+                        ? loop.completed(primary)
+                        : owner(separate).thenCompose(separated -> {
+                            if (separated != null) {
+                                return loop.completed(separate);
+                            }
+                            return owner == null ? judge().thenCompose(this::apply) : useSeparatePath();
+                        })));
+    }
+
+    /**
+     * Binds an unbound namespace to this cluster on an operator's decision. Fails with Invalid if the namespace is
+     * bound to another cluster, or if all its ledgers are elsewhere.
+     */
+    public Promise<NamespaceLayout> adopt() {
+        return retrying(() -> owner(primary)
+                        .thenCompose(owner -> owner != null
+                                ? loop.completed(owner.equals(clusterId))
+                                : judge().thenCompose(verdict ->
+                                        verdict == Verdict.FOREIGN ? loop.completed(false) : bind(primary))))
+                .thenApply(bound -> {
+                    if (!bound) {
+                        throw new StreamException.Invalid(
+                                "cannot bind %s to the cluster at %s: its streams belong to another cluster; this cluster uses %s instead"
+                                        .formatted(primary.root(), cluster.root(), separate.root()));
+                    }
+                    return primary;
+                });
+    }
+
+    private Promise<NamespaceLayout> apply(Verdict verdict) {
+        if (verdict == Verdict.OURS) {
+            return bind(primary).thenCompose(bound -> bound ? loop.completed(primary) : useSeparatePath());
+        }
+        // Another process may have bound the namespace, and begun to use it, during the census.
+        return owner(primary).thenCompose(owner -> {
+            if (owner == null && verdict == Verdict.UNDECIDED) {
+                throw new StreamException.Invalid(
+                        "cannot tell whether the namespace at %s belongs to the cluster at %s, because several clusters share this ZooKeeper; run 'daybook cluster bind' with the cluster that it belongs to, or choose another --stream-root"
+                                .formatted(primary.root(), cluster.root()));
+            }
+            return clusterId.equals(owner) ? loop.completed(primary) : useSeparatePath();
+        });
+    }
+
+    private Promise<Verdict> judge() {
+        return store.children(primary.root(), loop).thenCompose(children -> {
+            if (children == null || children.stream().noneMatch(CONTENT::contains)) {
+                return loop.completed(Verdict.OURS);
+            }
+            return OtherClusters.findAny(store, cluster, streamRoot, loop)
+                    .thenCompose(other -> LedgerCensus.take(store, primary, ledgers, other == null, loop)
+                            .thenApply(census -> verdict(census, other == null)));
+        });
+    }
+
+    private static Verdict verdict(LedgerCensus.Result census, boolean alone) {
+        if (census.held() == 0 && census.missing() > 0) {
+            return Verdict.FOREIGN;
+        }
+        return alone || (census.held() > 0 && census.missing() == 0) ? Verdict.OURS : Verdict.UNDECIDED;
+    }
+
+    private Promise<NamespaceLayout> useSeparatePath() {
+        LOG.warn(
+                "the namespace at {} belongs to another cluster, so the cluster at {} keeps its streams at {}",
+                primary.root(),
+                cluster.root(),
+                separate.root());
+        return bind(separate).thenApply(bound -> separate);
+    }
+
+    /** Binds a namespace unless it is bound already, and completes with whether it is bound to this cluster. */
+    private Promise<Boolean> bind(NamespaceLayout layout) {
+        return store.ensure(layout.root(), loop)
+                .thenCompose(created ->
+                        store.create(layout.cluster(), clusterId.getBytes(UTF_8), MetaStore.Mode.PERSISTENT, loop))
+                .thenApply(path -> true)
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == MetaException.Kind.NODE_EXISTS
+                                ? owner(layout).thenApply(clusterId::equals)
+                                : loop.failed(failure));
+    }
+
+    private Promise<@Nullable String> owner(NamespaceLayout layout) {
+        return store.getLinearizable(layout.cluster(), loop)
+                .thenApply(node -> node == null ? null : new String(node.data(), UTF_8));
+    }
+
+    private <T> Promise<T> retrying(Supplier<Promise<T>> attempt) {
+        String what = "open the namespace at " + primary.root();
+        return MetadataRetry.run(loop, what, Outcome.NOT_APPLIED, attempt)
+                .recoverWith(
+                        LedgerException.class,
+                        failure -> loop.failed(new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED, "cannot %s: %s".formatted(what, failure.getMessage()), failure)));
+    }
+}

@@ -1,0 +1,103 @@
+package io.daybook.namespace.metadata;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+
+/** Finds out whether a cluster holds the ledgers of a namespace's streams. Belongs to one loop. */
+final class LedgerCensus {
+    private static final String STREAM_KEY = "daybook.stream";
+    private static final int PARALLELISM = 32;
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final StreamNodes records;
+    private final LedgerClient ledgers;
+    private final Loop loop;
+
+    private int held;
+    private int missing;
+
+    /**
+     * The result of a census.
+     *
+     * @param held how many streams have a ledger in this cluster
+     * @param missing how many are not deleted and have segments, but no ledger in this cluster
+     */
+    record Result(int held, int missing) {}
+
+    private LedgerCensus(MetaStore store, NamespaceLayout layout, LedgerClient ledgers, Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.records = new StreamNodes(store, layout);
+        this.ledgers = ledgers;
+        this.loop = loop;
+    }
+
+    /** Examines all streams, or with {@code untilFirstHeld} only until one has a ledger in this cluster. */
+    static Promise<Result> take(
+            MetaStore store, NamespaceLayout layout, LedgerClient ledgers, boolean untilFirstHeld, Loop loop) {
+        LedgerCensus census = new LedgerCensus(store, layout, ledgers, loop);
+        BooleanSupplier proceed = () -> !untilFirstHeld || census.held == 0;
+        return census.children(layout.streams())
+                .thenCompose(buckets -> Async.forEachWhile(
+                        loop,
+                        buckets,
+                        1,
+                        proceed,
+                        bucket -> census.children(layout.streams() + "/" + bucket)
+                                .thenCompose(ids -> Async.forEachWhile(
+                                        loop, ids, PARALLELISM, proceed, id -> census.examine(StreamId.parse(id))))))
+                .thenApply(done -> new Result(census.held, census.missing));
+    }
+
+    private Promise<List<String>> children(String path) {
+        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
+    }
+
+    private Promise<Void> examine(StreamId id) {
+        return records.read(id, loop)
+                // Metadata that is corrupt or in a later format is no evidence for either cluster.
+                .recover(StreamException.class, unreadable -> null)
+                .thenCompose(found -> found == null ? loop.completed(null) : examine(found.value()));
+    }
+
+    private Promise<Void> examine(StreamMetadata stream) {
+        AtomicBoolean isHeld = new AtomicBoolean();
+        return Async.forEachWhile(
+                        loop,
+                        stream.segments(),
+                        1,
+                        () -> !isHeld.get(),
+                        segment -> holds(stream.id(), segment.ledger()).thenAccept(isHeld::set))
+                .thenRun(() -> {
+                    if (isHeld.get()) {
+                        held++;
+                    } else if (!stream.segments().isEmpty() && stream.state() != StreamMetadata.LifeState.DELETING) {
+                        missing++;
+                    }
+                });
+    }
+
+    /** Every cluster numbers its ledgers from 0, so only the stream id in a ledger's metadata identifies it. */
+    private Promise<Boolean> holds(StreamId stream, LedgerId ledger) {
+        byte[] expected =
+                ByteBuffer.allocate(Long.BYTES).putLong(stream.value()).array();
+        return loop.<LedgerMetadata>adopt(ledgers.metadata(ledger))
+                .thenApply(metadata -> Arrays.equals(metadata.custom().get(STREAM_KEY), expected))
+                .recover(LedgerException.NoSuchLedger.class, absent -> false);
+    }
+}

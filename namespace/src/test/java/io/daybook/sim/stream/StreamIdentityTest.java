@@ -1,0 +1,177 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.sim.ForwardingMetaStore;
+import io.daybook.sim.SimNode;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.WriterOptions;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Changes of names, and cursors, when responses are lost and names are reused. */
+class StreamIdentityTest {
+    private final StreamWorld world = new StreamWorld(11);
+    private final Namespace namespace = world.process("a");
+    private final Namespace other = world.process("b");
+
+    @Test
+    void aStreamHandleNeverChangesTheStreamThatTookItsName() {
+        LogStream old = world.await(namespace.create("s"));
+        world.await(other.rename("s", "archive"));
+        world.await(other.create("s"));
+
+        assertThatThrownBy(() -> world.await(old.delete())).isInstanceOf(StreamException.NotFound.class);
+        assertThatThrownBy(() -> world.await(old.rename("t"))).isInstanceOf(StreamException.NotFound.class);
+        world.await(old.seal(WriterOptions.DEFAULT));
+
+        assertThat(world.await(other.list(""))).containsExactly("archive", "s");
+        assertThat(world.await(other.describe("s")).sealed()).isFalse();
+    }
+
+    @Test
+    void aCreateWhoseResponseWasLostIsNotRepeatedAfterADelete() {
+        AtomicBoolean armed = new AtomicBoolean();
+        Namespace slow = losingResponses(armed);
+        armed.set(true);
+
+        CompletableFuture<LogStream> created = slow.create("s", StreamConfig.DEFAULT);
+        awaitNames("s");
+        world.await(other.delete("s"));
+        world.await(created);
+
+        assertThat(world.await(other.list(""))).isEmpty();
+    }
+
+    @Test
+    void aRenameWhoseResponseWasLostIsNotRepeatedAfterARenameBack() {
+        world.await(other.create("s"));
+        AtomicBoolean armed = new AtomicBoolean();
+        Namespace slow = losingResponses(armed);
+        armed.set(true);
+
+        CompletableFuture<Void> renamed = slow.rename("s", "t");
+        awaitNames("t");
+        world.await(other.rename("t", "s"));
+
+        assertThatThrownBy(() -> world.await(renamed))
+                .isInstanceOfSatisfying(
+                        StreamException.Unavailable.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(StreamException.Outcome.UNKNOWN));
+        assertThat(world.await(other.list(""))).containsExactly("s");
+    }
+
+    @Test
+    void aLaterPageOfNamesShowsAcknowledgedChanges() {
+        List.of("a", "b", "c").forEach(name -> world.await(other.create(name)));
+        assertThat(world.await(namespace.list("", "", 1))).containsExactly("a");
+        world.await(other.delete("b"));
+        world.await(other.create("d"));
+
+        assertThat(world.await(namespace.list("", "a", 10))).containsExactly("c", "d");
+    }
+
+    @Test
+    void theFirstPageOfNamesIsNotServedFromAStaleReplica() {
+        world.world.faults().metaStaleRead = 1_000_000;
+        for (int i = 1; i <= 5; i++) {
+            world.await(other.create("s" + i));
+            assertThat(world.await(namespace.list(""))).hasSize(i);
+        }
+    }
+
+    @Test
+    void concurrentLookupsOfANameShareReads() {
+        world.await(other.create("s"));
+        int before = world.metadataReads;
+
+        IntStream.range(0, 100).mapToObj(i -> namespace.open("s")).toList().forEach(world::await);
+
+        assertThat(world.metadataReads - before).isEqualTo(2);
+    }
+
+    @Test
+    void twoConsumersInOneProcessNeverBothHoldACursor() {
+        LogStream stream = world.await(namespace.create("s"));
+        for (int i = 0; i < 20; i++) {
+            CompletableFuture<StreamCursor> first = stream.openCursor("c" + i, CursorOptions.DEFAULT);
+            CompletableFuture<StreamCursor> second = stream.openCursor("c" + i, CursorOptions.DEFAULT);
+            world.world.runFor(Duration.ofSeconds(1));
+
+            assertThat(first.isDone()).isNotEqualTo(second.isDone());
+            first.cancel(false);
+            second.cancel(false);
+        }
+    }
+
+    @Test
+    void theHolderOfADeletedCursorCannotMoveANewOneThatHasReachedTheSameVersion() {
+        world.await(namespace.create("s"));
+        CursorOptions idle = CursorOptions.DEFAULT.withLease(Duration.ofHours(1));
+        StreamCursor old = world.await(namespace.openCursor("s", "c", idle));
+        moveOften(old);
+        world.await(other.deleteCursor("s", "c"));
+        moveOften(world.await(other.openCursor("s", "c", idle)));
+
+        assertThatThrownBy(() -> world.await(old.reset(0))).isInstanceOf(StreamException.CursorFenced.class);
+    }
+
+    @Test
+    void aDeletedStreamHasNoCursorsToOpen() {
+        LogStream stream = world.await(namespace.create("s"));
+        world.await(other.delete("s"));
+
+        assertThatThrownBy(() -> world.await(stream.openCursor("c", CursorOptions.DEFAULT)))
+                .isInstanceOf(StreamException.Deleted.class);
+    }
+
+    private void moveOften(StreamCursor cursor) {
+        for (int i = 1; i <= 120; i++) {
+            world.await(cursor.reset(i));
+        }
+    }
+
+    private void awaitNames(String... names) {
+        for (int i = 0; i < 100 && !world.await(other.list("")).equals(List.of(names)); i++) {
+            world.world.runFor(Duration.ofMillis(10));
+        }
+    }
+
+    /** Opens a namespace that, once armed, learns only after 10 s that one transaction has an unknown outcome. */
+    private Namespace losingResponses(AtomicBoolean armed) {
+        SimNode node = world.world.node("slow");
+        Loops loops = node.loops("stream", 1);
+        MetaStore store = new ForwardingMetaStore(node.metaStore()) {
+            @Override
+            public Promise<Void> multi(List<Op> operations, Loop loop) {
+                return super.multi(operations, loop).thenCompose(done -> {
+                    if (!armed.getAndSet(false)) {
+                        return loop.completed(null);
+                    }
+                    return Async.delay(loop, Duration.ofSeconds(10))
+                            .thenCompose(late -> loop.failed(new MetaException(MetaException.Kind.AMBIGUOUS, "lost")));
+                });
+            }
+        };
+        return world.await(
+                Namespaces.open(world.config, store, world.ledgers.client(loops), loops, node.entropy(), node.clock()));
+    }
+}
