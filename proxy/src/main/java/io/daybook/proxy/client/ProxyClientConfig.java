@@ -4,6 +4,7 @@ import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.config.Secret;
+import io.daybook.base.error.Check;
 import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.proxy.wire.ProxyLinks;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record ProxyClientConfig(
         @Nullable Path tokenFile, @Nullable TlsConfig tls) {
     private static final String SECTION = "proxy";
+    private static final Pattern SELECTS_STREAMS = Pattern.compile("(.*\\.)?(namespace|stream-root)|metadata\\.uri");
 
     /** Without a token or TLS. */
     public static final ProxyClientConfig DEFAULT = new ProxyClientConfig(null, null);
@@ -49,6 +52,7 @@ public record ProxyClientConfig(
      * The settings that a program gives as text, such as {@code client.proxy.token-file}. Those of ledger clients are left alone.
      *
      * @throws ConfigProblems names what is wrong
+     * @throws IllegalArgumentException if a setting selects a cluster or a namespace
      */
     public static ProxyClientConfig of(Map<?, ?> settings) {
         Map<Object, Object> ours = new LinkedHashMap<>();
@@ -56,6 +60,10 @@ public record ProxyClientConfig(
             if (String.valueOf(key).startsWith("client." + SECTION + ".")) {
                 ours.put(key, value);
             }
+            Check.argument(
+                    !SELECTS_STREAMS.matcher(String.valueOf(key)).matches(),
+                    "%s cannot be set for a daybook:// address: a proxy serves the cluster and namespace that it was started with",
+                    key);
         });
         ConfigTree tree = ConfigTree.of("client settings", ours);
         ProxyClientConfig config = from(tree.section("client"));

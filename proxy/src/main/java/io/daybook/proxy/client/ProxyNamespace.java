@@ -5,23 +5,15 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.time.SystemClock;
 import io.daybook.namespace.Namespace;
-import io.daybook.proxy.client.Peers.Peer;
 import io.daybook.proxy.proto.AdminGrpc.AdminStub;
 import io.daybook.proxy.proto.Config;
-import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CreateRequest;
-import io.daybook.proxy.proto.CursorList;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.DefaultsRequest;
-import io.daybook.proxy.proto.DeleteCursorResponse;
-import io.daybook.proxy.proto.ForceCloseRequest;
 import io.daybook.proxy.proto.ListRequest;
 import io.daybook.proxy.proto.ListResponse;
-import io.daybook.proxy.proto.RenameRequest;
-import io.daybook.proxy.proto.RenameResponse;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
-import io.daybook.proxy.proto.TruncateRequest;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.CursorInfo;
@@ -34,6 +26,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
@@ -42,6 +35,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -105,7 +99,8 @@ public final class ProxyNamespace implements Namespace {
         for (String each : uri.startsWith(start) ? uri.substring(start.length()).split(",", -1) : new String[] {""}) {
             if (!HostPort.isInUrl(each.endsWith("/") ? each.substring(0, each.length() - 1) : each)) {
                 throw new IllegalArgumentException(
-                        "'%s' does not name proxies; write daybook://host:port".formatted(uri));
+                        "'%s' does not name proxies; write daybook://host:port, without a path or parameters: a proxy serves the namespace that it was started with"
+                                .formatted(uri));
             }
             addresses.add(links.url(each.endsWith("/") ? each.substring(0, each.length() - 1) : each));
         }
@@ -121,11 +116,18 @@ public final class ProxyNamespace implements Namespace {
 
     /** @param then what the caller makes of the answer */
     private <T, R> CompletableFuture<R> ask(BiConsumer<AdminStub, StreamObserver<T>> call, Function<T, R> then) {
-        return askPeer((peer, answer) -> call.accept(peer.admin(), answer), then);
+        return call(() -> peers.<T>ask((peer, answer) -> call.accept(peer.admin(), answer))
+                .thenApply(then));
     }
 
-    private <T, R> CompletableFuture<R> askPeer(BiConsumer<Peer, StreamObserver<T>> call, Function<T, R> then) {
-        return unlessClosed(() -> peers.ask(call).thenApply(then), unwanted -> {});
+    /** Runs the requests of one call, unless this client is closed. */
+    <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> requests) {
+        return unlessClosed(requests, unwanted -> {});
+    }
+
+    /** Resolves the name once, so that every retry of {@code operation} means the same stream. */
+    private <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
+        return Futures.own(open(name).thenCompose(operation));
     }
 
     private <T> CompletableFuture<T> unlessClosed(Supplier<CompletableFuture<T>> step, Consumer<T> unwanted) {
@@ -157,17 +159,21 @@ public final class ProxyNamespace implements Namespace {
     }
 
     private CompletableFuture<LogStream> create(CreateRequest request) {
-        return ask((admin, answer) -> admin.create(request, answer), this::stream);
+        return call(() -> new RetriedChange<Stream>(peers, failure -> false)
+                .sendAtNameVersion(version -> (peer, answer) -> peer.admin()
+                        .create(request.toBuilder().setNameVersion(version).build(), answer))
+                .thenApply(this::stream));
     }
 
     @Override
     public CompletableFuture<LogStream> open(String name) {
-        return ask((admin, answer) -> admin.describe(named(name), answer), this::stream);
+        StreamRequest request = named(name).toBuilder().setIdOnly(true).build();
+        return this.<Stream, LogStream>ask((admin, answer) -> admin.describe(request, answer), this::stream);
     }
 
     private LogStream stream(Stream found) {
-        StreamInfo info = Messages.info(found);
-        return new ProxyStream(this, info.name(), new StreamCalls(peers, info.id(), info.name()));
+        return new ProxyStream(
+                this, found.getName(), new StreamCalls(peers, new StreamId(found.getId()), found.getName()));
     }
 
     @Override
@@ -214,50 +220,35 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamInfo> delete(String name) {
-        return this.<Stream, StreamInfo>ask((admin, answer) -> admin.delete(named(name), answer), Messages::info);
+        return withStream(name, LogStream::delete);
     }
 
     @Override
     public CompletableFuture<Void> rename(String name, String next) {
-        RenameRequest request =
-                RenameRequest.newBuilder().setStream(name).setName(next).build();
-        return this.<RenameResponse, Void>ask((admin, answer) -> admin.rename(request, answer), done -> null);
+        Objects.requireNonNull(next, "the new name must not be null");
+        return withStream(name, stream -> stream.rename(next));
     }
 
     @Override
     public CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
-        return Futures.own(describe(name).thenCompose(now -> {
-            ConfigureRequest request = ConfigureRequest.newBuilder()
-                    .setStream(name)
-                    .setBefore(Messages.of(now.config()))
-                    .setAfter(Messages.of(change.apply(now.config())))
-                    .build();
-            return this.<Stream, StreamInfo>ask((admin, answer) -> admin.configure(request, answer), Messages::info);
-        }));
+        return withStream(name, stream -> stream.configure(change));
     }
 
     @Override
     public CompletableFuture<StreamInfo> truncate(String name, StartPosition before) {
-        TruncateRequest request = TruncateRequest.newBuilder()
-                .setStream(name)
-                .setBefore(Messages.of(before))
-                .build();
-        return this.<Stream, StreamInfo>ask((admin, answer) -> admin.truncate(request, answer), Messages::info);
+        Objects.requireNonNull(before, "the position must not be null");
+        return withStream(name, stream -> stream.truncate(before));
     }
 
-    /** {@code options} mean nothing here: the proxy that owns the stream does it. */
+    /** {@code options} do not apply: the proxy that owns the stream seals it. */
     @Override
     public CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
-        return this.<Stream, StreamInfo>ask((admin, answer) -> admin.seal(named(name), answer), Messages::info);
+        return withStream(name, stream -> stream.seal(options));
     }
 
     @Override
     public CompletableFuture<StreamInfo> forceClose(String name, long sequence) {
-        ForceCloseRequest request = ForceCloseRequest.newBuilder()
-                .setStream(name)
-                .setSegment(sequence)
-                .build();
-        return this.<Stream, StreamInfo>ask((admin, answer) -> admin.forceClose(request, answer), Messages::info);
+        return withStream(name, stream -> stream.forceClose(sequence));
     }
 
     @Override
@@ -275,28 +266,19 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<List<CursorInfo>> cursors(String name) {
-        return this.<CursorList, List<CursorInfo>>askPeer(
-                (peer, answer) -> peer.cursors().list(named(name), answer),
-                list -> list.getCursorsList().stream()
-                        .map(cursor -> new CursorInfo(
-                                cursor.getName(),
-                                cursor.getOffset(),
-                                cursor.getHolder(),
-                                cursor.getKept(),
-                                cursor.getUpdated()))
-                        .toList());
+        return withStream(name, LogStream::cursors);
     }
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String name, String cursor) {
-        CursorRequest request =
-                CursorRequest.newBuilder().setStream(name).setCursor(cursor).build();
-        return askPeer((peer, answer) -> peer.cursors().delete(request, answer), DeleteCursorResponse::getDeleted);
+        return withStream(name, stream -> stream.deleteCursor(cursor));
     }
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
-        return openCursor(name, 0, cursor, options);
+        return Futures.own(
+                open(name).thenCompose(stream -> openCursor(name, stream.id().value(), cursor, options)),
+                StreamCursor::close);
     }
 
     CompletableFuture<StreamCursor> openCursor(StreamCalls stream, String cursor, CursorOptions options) {
@@ -306,7 +288,6 @@ public final class ProxyNamespace implements Namespace {
                 StreamCursor::close);
     }
 
-    /** @param id the stream's, or 0 for whatever has the name */
     private CompletableFuture<StreamCursor> openCursor(String name, long id, String cursor, CursorOptions options) {
         CursorRequest request = CursorRequest.newBuilder()
                 .setStream(name)

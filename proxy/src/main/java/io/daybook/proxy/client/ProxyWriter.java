@@ -412,7 +412,9 @@ final class ProxyWriter implements StreamWriter {
                 begun.complete(null);
             }
         });
-        return Futures.own(begun.thenCompose(open -> close()).thenCompose(done -> stream.seal()));
+        return Futures.own(begun.thenCompose(open -> close())
+                .thenCompose(done -> stream.seal())
+                .thenRun(() -> {}));
     }
 
     @Override

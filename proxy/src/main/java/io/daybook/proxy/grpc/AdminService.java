@@ -2,8 +2,10 @@ package io.daybook.proxy.grpc;
 
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.client.ProxyCalls;
+import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
@@ -28,6 +30,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -52,30 +55,30 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void create(CreateRequest request, StreamObserver<Stream> caller) {
         Answers.unary(caller, () -> {
             Namespace namespace = serving.get().namespace();
-            CompletableFuture<LogStream> made = request.hasConfig()
-                    ? namespace.create(request.getStream(), Messages.config(request.getConfig()))
-                    : namespace.create(request.getStream());
-            return made.thenCompose(LogStream::describe).thenApply(Messages::of);
+            CompletableFuture<StreamConfig> config = request.hasConfig()
+                    ? CompletableFuture.completedFuture(Messages.config(request.getConfig()))
+                    : namespace.defaults();
+            OptionalLong version = Messages.nameVersion(request.hasNameVersion(), request.getNameVersion());
+            return config.thenCompose(chosen -> namespace.createAtVersion(request.getStream(), chosen, version))
+                    .thenCompose(LogStream::describe)
+                    .thenApply(Messages::of);
         });
     }
 
     @Override
     public void configure(ConfigureRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(caller, () -> {
-            StreamConfig before = Messages.config(request.getBefore());
-            StreamConfig after = Messages.config(request.getAfter());
-            return serving.get()
-                    .namespace()
-                    .configure(request.getStream(), now -> {
-                        if (!now.equals(before)) {
-                            throw new StreamException.Invalid(
-                                    "somebody else has just changed how stream %s is kept; look at it again"
-                                            .formatted(request.getStream()));
-                        }
-                        return after;
-                    })
-                    .thenApply(Messages::of);
-        });
+        Answers.unary(
+                caller,
+                serving,
+                request.getId(),
+                () -> streams()
+                        .configure(
+                                request.getStream(),
+                                request.getId(),
+                                Messages.config(request.getBefore()),
+                                Messages.config(request.getAfter()),
+                                Messages.nameVersion(request.hasNameVersion(), request.getNameVersion()))
+                        .thenApply(Messages::of));
     }
 
     @Override
@@ -84,9 +87,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 caller,
                 serving,
                 request.getId(),
-                () -> KnownById.open(serving.get().namespace(), request.getStream(), request.getId())
-                        .thenCompose(LogStream::describe)
-                        .thenApply(Messages::of));
+                () -> streams()
+                        .open(request.getStream(), request.getId())
+                        .thenCompose(stream -> request.getIdOnly()
+                                ? CompletableFuture.completedFuture(Stream.newBuilder()
+                                        .setName(stream.name())
+                                        .setId(stream.id().value())
+                                        .build())
+                                : stream.describe().thenApply(Messages::of)));
     }
 
     @Override
@@ -117,9 +125,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void rename(RenameRequest request, StreamObserver<RenameResponse> caller) {
         Answers.unary(
                 caller,
-                () -> serving.get()
-                        .namespace()
-                        .rename(request.getStream(), request.getName())
+                () -> streams()
+                        .rename(
+                                request.getStream(),
+                                request.getId(),
+                                request.getName(),
+                                Messages.nameVersion(request.hasNameVersion(), request.getNameVersion()))
                         .thenApply(done -> RenameResponse.getDefaultInstance()));
     }
 
@@ -127,51 +138,59 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void delete(StreamRequest request, StreamObserver<Stream> caller) {
         Answers.unary(
                 caller,
-                () -> serving.get().namespace().delete(request.getStream()).thenApply(Messages::of));
+                () -> streams().delete(request.getStream(), request.getId()).thenApply(Messages::of));
     }
 
     @Override
     public void truncate(TruncateRequest request, StreamObserver<Stream> caller) {
         Answers.unary(
                 caller,
-                () -> serving.get()
-                        .namespace()
-                        .truncate(request.getStream(), Messages.start(request.getBefore()))
+                serving,
+                request.getId(),
+                () -> streams()
+                        .truncate(
+                                request.getStream(),
+                                request.getId(),
+                                Messages.start(request.getBefore()),
+                                request.getFixedPositionOnly())
                         .thenApply(Messages::of));
     }
 
     @Override
     public void fence(FenceRequest request, StreamObserver<TailResponse> caller) {
-        Answers.unary(
-                caller,
-                serving,
-                request.getId(),
-                () -> ByOwner.ask(
-                        request.getHops(),
-                        gone -> serving.get()
-                                .owned()
-                                .fence(new Target(request.getStream(), request.getId(), gone), request.getFence())
-                                .thenApply(Messages::tail),
-                        owner -> proxies.fence(
-                                owner,
-                                request.toBuilder()
-                                        .setHops(request.getHops() + 1)
-                                        .build())));
+        Answers.unary(caller, serving, request.getId(), () -> {
+            OwnedStreams owned = serving.get().owned();
+            return ByOwner.ask(
+                    owned,
+                    new Target(request.getStream(), request.getId(), ""),
+                    0,
+                    request.getHops(),
+                    target -> owned.fence(target, request.getFence()).thenApply(Messages::tail),
+                    (owner, id) -> proxies.fence(
+                            owner,
+                            request.toBuilder()
+                                    .setId(id)
+                                    .setHops(request.getHops() + 1)
+                                    .build()));
+        });
     }
 
     @Override
     public void seal(StreamRequest request, StreamObserver<Stream> caller) {
         Answers.unary(caller, serving, request.getId(), () -> {
-            Serving now = serving.get();
+            OwnedStreams owned = serving.get().owned();
             return ByOwner.ask(
+                    owned,
+                    new Target(request.getStream(), request.getId(), ""),
+                    0,
                     request.getHops(),
-                    gone -> now.owned()
-                            .seal(new Target(request.getStream(), request.getId(), gone))
-                            .thenCompose(ended -> now.namespace().describe(request.getStream()))
-                            .thenApply(Messages::of),
-                    owner -> proxies.seal(
+                    target -> owned.sealAndDescribe(target).thenApply(Messages::of),
+                    (owner, id) -> proxies.seal(
                             owner,
-                            request.toBuilder().setHops(request.getHops() + 1).build()));
+                            request.toBuilder()
+                                    .setId(id)
+                                    .setHops(request.getHops() + 1)
+                                    .build()));
         });
     }
 
@@ -179,9 +198,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void forceClose(ForceCloseRequest request, StreamObserver<Stream> caller) {
         Answers.unary(
                 caller,
-                () -> serving.get()
-                        .namespace()
-                        .forceClose(request.getStream(), request.getSegment())
+                serving,
+                request.getId(),
+                () -> streams()
+                        .open(request.getStream(), request.getId())
+                        .thenCompose(stream -> stream.forceClose(request.getSegment()))
                         .thenApply(Messages::of));
     }
 
@@ -198,5 +219,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                         .namespace()
                         .setDefaults(Messages.config(next))
                         .thenApply(done -> next));
+    }
+
+    private StreamRequests streams() {
+        return serving.get().streams();
     }
 }

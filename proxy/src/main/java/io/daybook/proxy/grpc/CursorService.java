@@ -1,6 +1,5 @@
 package io.daybook.proxy.grpc;
 
-import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.proto.Cursor;
 import io.daybook.proxy.proto.CursorList;
@@ -10,7 +9,9 @@ import io.daybook.proxy.proto.CursorsGrpc;
 import io.daybook.proxy.proto.DeleteCursorResponse;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -30,25 +31,37 @@ public final class CursorService extends CursorsGrpc.CursorsImplBase {
     public void list(StreamRequest request, StreamObserver<CursorList> caller) {
         Answers.unary(
                 caller,
-                () -> serving.get().namespace().cursors(request.getStream()).thenApply(all -> {
-                    CursorList.Builder list = CursorList.newBuilder();
-                    all.forEach(cursor -> list.addCursors(Cursor.newBuilder()
-                            .setName(cursor.name())
-                            .setOffset(cursor.offset())
-                            .setHolder(cursor.holder())
-                            .setKept(cursor.kept())
-                            .setUpdated(cursor.updatedMillis())));
-                    return list.build();
-                }));
+                serving,
+                request.getId(),
+                () -> serving.get()
+                        .streams()
+                        .open(request.getStream(), request.getId())
+                        .thenCompose(LogStream::cursors)
+                        .thenApply(all -> {
+                            CursorList.Builder list = CursorList.newBuilder();
+                            all.forEach(cursor -> list.addCursors(Cursor.newBuilder()
+                                    .setName(cursor.name())
+                                    .setOffset(cursor.offset())
+                                    .setHolder(cursor.holder())
+                                    .setKept(cursor.kept())
+                                    .setUpdated(cursor.updatedMillis())));
+                            return list.build();
+                        }));
     }
 
     @Override
     public void delete(CursorRequest request, StreamObserver<DeleteCursorResponse> caller) {
         Answers.unary(
                 caller,
+                serving,
+                request.getId(),
                 () -> serving.get()
-                        .namespace()
-                        .deleteCursor(request.getStream(), request.getCursor())
+                        .streams()
+                        .deleteCursor(
+                                request.getStream(),
+                                request.getId(),
+                                request.getCursor(),
+                                Messages.nameVersion(request.hasNameVersion(), request.getNameVersion()))
                         .thenApply(deleted -> DeleteCursorResponse.newBuilder()
                                 .setDeleted(deleted)
                                 .build()));
@@ -93,11 +106,12 @@ public final class CursorService extends CursorsGrpc.CursorsImplBase {
                         .withKept(!request.getNotKept());
                 CursorOptions wanted =
                         request.getLease() == 0 ? options : options.withLease(Duration.ofMillis(request.getLease()));
-                Namespace namespace = serving.get().namespace();
                 return KnownById.orNewName(
                         serving,
                         request.getId(),
-                        KnownById.open(namespace, request.getStream(), request.getId())
+                        serving.get()
+                                .streams()
+                                .open(request.getStream(), request.getId())
                                 .thenCompose(stream -> stream.openCursor(request.getCursor(), wanted)));
             } catch (RuntimeException refused) {
                 return CompletableFuture.failedFuture(refused);

@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.base.exec.Futures;
 import io.daybook.proxy.client.ProxyCalls;
+import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.owned.RecordsPage;
 import io.daybook.proxy.owned.Serving;
@@ -25,8 +26,9 @@ import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamReader;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -60,18 +62,18 @@ public final class DataService extends DataGrpc.DataImplBase {
 
     private CompletableFuture<AppendResponse> append(AppendRequest request, String who) {
         List<LogRecord> records = Messages.records(request);
+        OwnedStreams owned = serving.get().owned();
         return ByOwner.ask(
+                owned,
+                new Target(request.getStream(), request.getId(), "").by(who),
+                request.getSerializedSize(),
                 request.getHops(),
-                gone -> serving.get()
-                        .owned()
-                        .append(
-                                new Target(request.getStream(), request.getId(), gone).by(who),
-                                records,
-                                Messages.options(request))
-                        .thenApply(Messages::of),
-                owner -> proxies.append(
+                target ->
+                        owned.append(target, records, Messages.options(request)).thenApply(Messages::of),
+                (owner, id) -> proxies.append(
                         owner,
                         request.toBuilder()
+                                .setId(id)
                                 .setHops(request.getHops() + 1)
                                 .setCaller(who)
                                 .build()));
@@ -109,8 +111,7 @@ public final class DataService extends DataGrpc.DataImplBase {
     public void readSession(ReadRequest request, StreamObserver<ReadResponse> caller) {
         ServerCallStreamObserver<ReadResponse> listener = (ServerCallStreamObserver<ReadResponse>) caller;
         ReadSession session = new ReadSession(listener, limit(request));
-        CompletableFuture<Void> begins =
-                end(request).thenCompose(end -> follow(request).thenAccept(reader -> session.begin(reader, end)));
+        CompletableFuture<Void> begins = begin(request, session);
         KnownById.orNewName(serving, request.getId(), begins).whenComplete((begun, failure) -> {
             if (failure != null) {
                 listener.onError(Failures.of(failure));
@@ -118,16 +119,25 @@ public final class DataService extends DataGrpc.DataImplBase {
         });
     }
 
-    /** The offset in front of which a session ends. */
-    private CompletableFuture<Long> end(ReadRequest request) {
-        if (!request.getToTail()) {
-            return CompletableFuture.completedFuture(request.hasUntil() ? request.getUntil() : Long.MAX_VALUE);
-        }
+    private CompletableFuture<Void> begin(ReadRequest request, ReadSession session) {
         try {
-            return stream(request.getStream(), request.getId()).thenCompose(LogStream::tail);
+            SharedTails tails = serving.get().tails();
+            StartPosition from = Messages.start(request.getFrom());
+            ReaderOptions options = Messages.options(request);
+            return stream(request.getStream(), request.getId())
+                    .thenCompose(stream -> end(request, stream)
+                            .thenCompose(end -> tails.open(stream, from, options)
+                                    .thenAccept(reader -> session.begin(reader, end))));
         } catch (RuntimeException refused) {
             return CompletableFuture.failedFuture(refused);
         }
+    }
+
+    /** The offset in front of which a session ends. */
+    private static CompletableFuture<Long> end(ReadRequest request, LogStream stream) {
+        return request.getToTail()
+                ? stream.tail()
+                : CompletableFuture.completedFuture(request.hasUntil() ? request.getUntil() : Long.MAX_VALUE);
     }
 
     @Override
@@ -138,21 +148,30 @@ public final class DataService extends DataGrpc.DataImplBase {
                 request.getId(),
                 () -> request.getCommitted()
                         ? committedTail(request)
-                        : ByOwner.ask(
-                                        request.getHops(),
-                                        gone -> serving.get()
-                                                .owned()
-                                                .barrier(new Target(request.getStream(), request.getId(), gone))
-                                                .thenApply(Messages::tail),
-                                        owner -> proxies.tail(
-                                                owner,
-                                                request.toBuilder()
-                                                        .setHops(request.getHops() + 1)
-                                                        .build()))
-                                .exceptionallyCompose(
-                                        failure -> Futures.cause(failure) instanceof StreamException.SealedStream
-                                                ? committedTail(request)
-                                                : CompletableFuture.failedFuture(failure)));
+                        : serving.get()
+                                .owned()
+                                .identify(new Target(request.getStream(), request.getId(), ""), 0)
+                                .thenCompose(target -> certainTail(
+                                        request.toBuilder().setId(target.id()).build())));
+    }
+
+    private CompletableFuture<TailResponse> certainTail(TailRequest request) {
+        OwnedStreams owned = serving.get().owned();
+        return ByOwner.ask(
+                        owned,
+                        new Target(request.getStream(), request.getId(), ""),
+                        0,
+                        request.getHops(),
+                        target -> owned.barrier(target).thenApply(Messages::tail),
+                        (owner, id) -> proxies.tail(
+                                owner,
+                                request.toBuilder()
+                                        .setId(id)
+                                        .setHops(request.getHops() + 1)
+                                        .build()))
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.SealedStream
+                        ? committedTail(request)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private CompletableFuture<TailResponse> committedTail(TailRequest request) {
@@ -166,7 +185,7 @@ public final class DataService extends DataGrpc.DataImplBase {
     }
 
     private CompletableFuture<LogStream> stream(String name, long id) {
-        return KnownById.open(serving.get().namespace(), name, id);
+        return serving.get().streams().open(name, id);
     }
 
     @Override
@@ -190,48 +209,41 @@ public final class DataService extends DataGrpc.DataImplBase {
 
     private CompletableFuture<ResolveResponse> resolveAppend(ResolveRequest request) {
         AppendAttempt attempt = Messages.attempt(request.getAppend());
+        OwnedStreams owned = serving.get().owned();
         return ByOwner.ask(
+                owned,
+                new Target(request.getStream(), request.getId(), ""),
+                0,
                 request.getHops(),
-                gone -> serving.get()
-                        .owned()
-                        .resolve(new Target(request.getStream(), request.getId(), gone), attempt)
-                        .thenApply(stored -> Messages.of(attempt, stored)),
-                owner -> proxies.resolve(
+                target -> owned.resolve(target, attempt).thenApply(stored -> Messages.of(attempt, stored)),
+                (owner, id) -> proxies.resolve(
                         owner,
-                        request.toBuilder().setHops(request.getHops() + 1).build()));
+                        request.toBuilder()
+                                .setId(id)
+                                .setHops(request.getHops() + 1)
+                                .build()));
     }
 
     @Override
     public void lastSequence(LastSequenceRequest request, StreamObserver<LastSequenceResponse> caller) {
-        Answers.unary(
-                caller,
-                serving,
-                request.getId(),
-                () -> ByOwner.ask(
-                        request.getHops(),
-                        gone -> serving.get()
-                                .owned()
-                                .lastSequence(
-                                        new Target(request.getStream(), request.getId(), gone), request.getProducer())
-                                .thenApply(last -> LastSequenceResponse.newBuilder()
-                                        .setSequence(last)
-                                        .build()),
-                        owner -> proxies.lastSequence(
-                                owner,
-                                request.toBuilder()
-                                        .setHops(request.getHops() + 1)
-                                        .build())));
-    }
-
-    private CompletableFuture<StreamReader> follow(ReadRequest request) {
-        try {
-            return serving.get()
-                    .tails()
-                    .open(request.getStream(), Messages.start(request.getFrom()), Messages.options(request))
-                    .thenApply(reader -> SharedTails.checked(reader, request.getStream(), request.getId()));
-        } catch (RuntimeException refused) {
-            return CompletableFuture.failedFuture(refused);
-        }
+        Answers.unary(caller, serving, request.getId(), () -> {
+            OwnedStreams owned = serving.get().owned();
+            return ByOwner.ask(
+                    owned,
+                    new Target(request.getStream(), request.getId(), ""),
+                    0,
+                    request.getHops(),
+                    target -> owned.lastSequence(target, request.getProducer())
+                            .thenApply(last -> LastSequenceResponse.newBuilder()
+                                    .setSequence(last)
+                                    .build()),
+                    (owner, id) -> proxies.lastSequence(
+                            owner,
+                            request.toBuilder()
+                                    .setId(id)
+                                    .setHops(request.getHops() + 1)
+                                    .build()));
+        });
     }
 
     private static int limit(ReadRequest request) {

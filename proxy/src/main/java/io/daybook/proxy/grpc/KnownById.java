@@ -1,11 +1,8 @@
 package io.daybook.proxy.grpc;
 
 import io.daybook.base.exec.Futures;
-import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.Serving;
-import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.wire.Failures;
-import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
@@ -15,16 +12,6 @@ import java.util.function.Supplier;
 /** For callers who name a stream and say which one they mean, since names can come to mean others. They are told what their stream is called now, and ask again: so the rules for that name apply. */
 final class KnownById {
     private KnownById() {}
-
-    /** The stream called {@code name}; fails with Deleted if that is not {@code id}, which is 0 for a caller who does not know. */
-    static CompletableFuture<LogStream> open(Namespace namespace, String name, long id) {
-        return namespace.open(name).thenApply(found -> {
-            if (id != 0 && id != found.id().value()) {
-                throw SharedTails.renamed(name);
-            }
-            return found;
-        });
-    }
 
     /** {@code answer}; if that fails since stream {@code id} has another name, it says which. */
     static <T> CompletableFuture<T> orNewName(Supplier<Serving> serving, long id, CompletableFuture<T> answer) {

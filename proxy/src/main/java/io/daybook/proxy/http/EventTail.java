@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A live tail as server-sent events: one for each record, with its offset as id. A client that is slow is asked for no more than it has taken. Safe from any thread.
+ *
+ * <p>Each event is followed by a block with only a <i>resume id</i>, {@code OFFSET@STREAM}. A client dispatches no event
+ * for it, so applications still see offsets, but sends it as Last-Event-ID when it reconnects. The proxy can then refuse
+ * to continue in another stream of the same name.
  */
 final class EventTail {
     private static final int RECORDS_MAX = 1_000;
@@ -30,17 +34,19 @@ final class EventTail {
 
     private final HttpResponseWriter out = HttpResponse.streaming();
     private final StreamReader reader;
+    private final boolean sendResumeIds;
     private final Loop loop;
 
-    private EventTail(StreamReader reader, Loop loop) {
+    private EventTail(StreamReader reader, boolean sendResumeIds, Loop loop) {
         this.reader = reader;
+        this.sendResumeIds = sendResumeIds;
         this.loop = loop;
     }
 
     /** Sends what {@code reader} reads until the client goes, the stream ends or the reader fails; closes the reader. */
-    static HttpResponse of(ServiceRequestContext context, StreamReader reader, Loop loop) {
+    static HttpResponse of(ServiceRequestContext context, StreamReader reader, boolean sendResumeIds, Loop loop) {
         context.clearRequestTimeout();
-        EventTail tail = new EventTail(reader, loop);
+        EventTail tail = new EventTail(reader, sendResumeIds, loop);
         tail.out.write(ResponseHeaders.of(
                 HttpStatus.OK,
                 HttpHeaderNames.CONTENT_TYPE,
@@ -76,12 +82,17 @@ final class EventTail {
         }
     }
 
-    private static HttpData events(Records records) {
+    private HttpData events(Records records) {
         ByteArrayOutputStream events = new ByteArrayOutputStream();
         for (ReadRecord record : records) {
             events.writeBytes(("id: " + record.offset() + "\ndata: ").getBytes(StandardCharsets.US_ASCII));
             events.writeBytes(Json.of(json -> Json.write(json, record)));
             events.writeBytes(new byte[] {'\n', '\n'});
+            if (sendResumeIds) {
+                // Without the optional space, so that scripts that search for "id: " find only offsets.
+                events.writeBytes(
+                        ("id:" + record.offset() + "@" + reader.stream() + "\n\n").getBytes(StandardCharsets.US_ASCII));
+            }
         }
         return HttpData.wrap(events.toByteArray());
     }

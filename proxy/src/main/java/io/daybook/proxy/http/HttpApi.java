@@ -11,6 +11,7 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.base.error.Check;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
@@ -20,16 +21,20 @@ import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.RecordsPage;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.proxy.wire.Callers;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
@@ -43,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers requests below {@code /v1/streams}. Safe from any thread. */
 public final class HttpApi implements HttpService {
+    private static final String STREAM_ID = "daybook-stream-id";
     private static final int NAMES_MAX = 1_000;
     private static final int RECORDS_MAX = 10_000;
     private static final int RECORDS_DEFAULT = 1_000;
@@ -50,6 +56,7 @@ public final class HttpApi implements HttpService {
 
     private final Serving serving;
     private final Namespace namespace;
+    private final StreamRequests streams;
     private final OwnedStreams owned;
     private final SharedTails tails;
     private final Loop loop;
@@ -70,6 +77,7 @@ public final class HttpApi implements HttpService {
         this.links = links;
         this.serving = serving;
         this.namespace = serving.namespace();
+        this.streams = serving.streams();
         this.owned = serving.owned();
         this.tails = serving.tails();
         this.loop = serving.loop();
@@ -166,32 +174,34 @@ public final class HttpApi implements HttpService {
 
     private CompletableFuture<HttpResponse> answer(ServiceRequestContext context, HttpRequest request, Target target) {
         String stream = target.stream();
+        long id = streamId(context);
+        if (id != 0 && (stream == null || request.method() == HttpMethod.PUT)) {
+            throw new StreamException.Invalid("id selects an existing stream; leave it out to list or create streams");
+        }
         if (stream == null) {
             return list(context);
         }
+        OwnedStreams.Target named = new OwnedStreams.Target(stream, id, "");
         return switch (target.part()) {
             case "records" ->
                 request.method() == HttpMethod.POST
-                        ? request.aggregate()
-                                .thenCompose(body -> byOwner(
-                                        context,
-                                        body,
-                                        gone -> append(stream, body, gone, Neighbour.caller(context, body))))
-                        : read(context, request, stream);
+                        ? request.aggregate().thenCompose(body -> append(context, named, body))
+                        : read(context, request, stream, id);
             case ":truncate" ->
                 request.aggregate()
-                        .thenCompose(body -> namespace.truncate(
+                        .thenCompose(body -> streams.truncate(
                                 stream,
-                                StartPosition.offset(Json.before(body.content().array()))))
+                                id,
+                                StartPosition.offset(Json.before(body.content().array())),
+                                true))
                         .thenApply(HttpApi::info);
             case ":seal" ->
                 request.aggregate()
                         .thenCompose(body -> byOwner(
                                 context,
                                 body,
-                                gone -> owned.seal(new OwnedStreams.Target(stream, 0, gone))
-                                        .thenCompose(end -> namespace.describe(stream))
-                                        .thenApply(HttpApi::info)));
+                                named,
+                                found -> owned.sealAndDescribe(found).thenApply(HttpApi::info)));
             default ->
                 switch (request.method()) {
                     case PUT ->
@@ -201,28 +211,54 @@ public final class HttpApi implements HttpService {
                                 .thenApply(info -> json(HttpStatus.CREATED, out -> Json.write(out, info)));
                     case DELETE ->
                         request.aggregate()
-                                .thenCompose(body -> namespace.delete(stream))
+                                .thenCompose(body -> streams.delete(stream, id))
                                 .thenApply(deleted -> HttpResponse.of(HttpStatus.NO_CONTENT));
-                    default -> namespace.describe(stream).thenApply(HttpApi::info);
+                    default ->
+                        streams.open(stream, id)
+                                .thenCompose(LogStream::describe)
+                                .thenApply(HttpApi::info);
                 };
         };
     }
 
-    /** Does {@code step}, or has it done by the proxy that owns the stream. If that has gone, {@code step} is told its address. */
+    /** Returns the query parameter {@code id}, or 0 if the request has none. */
+    private static long streamId(ServiceRequestContext context) {
+        List<String> ids = context.queryParams("id");
+        try {
+            Check.argument(ids.size() <= 1, "a request has one id, not %s", ids);
+            return ids.isEmpty() ? 0 : StreamId.parse(ids.get(0)).value();
+        } catch (IllegalArgumentException malformed) {
+            throw new StreamException.Invalid(String.valueOf(malformed.getMessage()));
+        }
+    }
+
+    /** Tells the client which stream has served it, so that its next request can carry the id. */
+    private static HttpResponse withStreamId(HttpResponse response, StreamId id) {
+        return response.mapHeaders(
+                headers -> headers.toBuilder().set(STREAM_ID, id.toString()).build());
+    }
+
+    /**
+     * Resolves the stream once, and runs {@code step} here or forwards the request to the owner. If the owner is
+     * unreachable, {@code step} runs here once the stream is free.
+     */
     private CompletableFuture<HttpResponse> byOwner(
             ServiceRequestContext context,
             AggregatedHttpRequest request,
-            Function<String, CompletableFuture<HttpResponse>> step) {
-        return step.apply("").exceptionallyCompose(failure -> {
-            Neighbour owner = Neighbour.of(failure);
-            return owner == null
-                    ? CompletableFuture.failedFuture(failure)
-                    : owner.ask(context, request, links)
-                            .exceptionallyCompose(silence -> Futures.cause(silence) instanceof StreamException known
-                                            && known.outcome() == Outcome.NOT_APPLIED
-                                    ? step.apply(owner.address())
-                                    : CompletableFuture.failedFuture(silence));
-        });
+            OwnedStreams.Target named,
+            Function<OwnedStreams.Target, CompletableFuture<HttpResponse>> step) {
+        return owned.identify(named, request.content().length())
+                .thenCompose(stream -> step.apply(stream).exceptionallyCompose(failure -> {
+                    Neighbour owner = Neighbour.of(failure);
+                    return owner == null
+                            ? CompletableFuture.failedFuture(failure)
+                            : owner.ask(context, request, new StreamId(stream.id()), links)
+                                    .exceptionallyCompose(
+                                            silence -> Futures.cause(silence) instanceof StreamException known
+                                                            && known.outcome() == Outcome.NOT_APPLIED
+                                                    ? step.apply(stream.withGone(owner.address()))
+                                                    : CompletableFuture.failedFuture(silence));
+                }));
     }
 
     // ---- streams
@@ -256,7 +292,7 @@ public final class HttpApi implements HttpService {
     // ---- records
 
     private CompletableFuture<HttpResponse> append(
-            String stream, AggregatedHttpRequest request, String gone, String caller) {
+            ServiceRequestContext context, OwnedStreams.Target named, AggregatedHttpRequest request) {
         MediaType type = request.contentType();
         byte[] body = request.content().array();
         Json.Append append;
@@ -273,8 +309,12 @@ public final class HttpApi implements HttpService {
         if (append.records().isEmpty()) {
             throw new StreamException.Invalid("there is no record in the body; send one or more");
         }
-        return owned.append(new OwnedStreams.Target(stream, 0, gone).by(caller), append.records(), append.options())
-                .thenApply(HttpApi::appended);
+        return byOwner(
+                context,
+                request,
+                named.by(Neighbour.caller(context, request)),
+                stream -> owned.append(stream, append.records(), append.options())
+                        .thenApply(result -> withStreamId(appended(result), new StreamId(stream.id()))));
     }
 
     private static HttpResponse appended(AppendResult result) {
@@ -304,16 +344,19 @@ public final class HttpApi implements HttpService {
         return records;
     }
 
-    private CompletableFuture<HttpResponse> read(ServiceRequestContext context, HttpRequest request, String stream) {
+    private CompletableFuture<HttpResponse> read(
+            ServiceRequestContext context, HttpRequest request, String name, long id) {
         String accept = request.headers().get(HttpHeaderNames.ACCEPT, "");
         boolean live = accept.contains(MediaType.EVENT_STREAM.toString());
         String last = live ? request.headers().get("last-event-id") : null;
-        StartPosition from = last == null
-                ? start(context.queryParam("from"))
-                : StartPosition.offset(parse("Last-Event-ID", last, 0, Long.MAX_VALUE - 1) + 1);
+        StartPosition from = last == null ? start(context.queryParam("from")) : resumeAfter(last);
         if (live) {
-            return tails.open(stream, from, ReaderOptions.DEFAULT)
-                    .thenApply(reader -> EventTail.of(context, reader, loop));
+            // A client that resumes from a bare offset tracks offsets itself, and may not expect other ids.
+            boolean sendResumeIds = last == null || from.token() != null;
+            return streams.open(name, id)
+                    .thenCompose(stream -> tails.open(stream, from, ReaderOptions.DEFAULT))
+                    .thenApply(reader ->
+                            withStreamId(EventTail.of(context, reader, sendResumeIds, loop), reader.stream()));
         }
         int limit = (int) number(context, "limit", RECORDS_DEFAULT, 1, RECORDS_MAX);
         Duration wait = Duration.ofMillis(number(context, "wait", 0, 0, WAIT_MAX.toMillis()));
@@ -321,8 +364,25 @@ public final class HttpApi implements HttpService {
         context.setRequestTimeout(TimeoutMode.SET_FROM_NOW, wait.plus(Duration.ofMinutes(1)));
         boolean lines =
                 accept.contains(MediaType.PLAIN_TEXT_UTF_8.withoutParameters().toString());
-        return RecordsPage.read(serving, stream, from, ReaderOptions.DEFAULT, limit, wait, minOffset)
-                .thenApply(lines ? HttpApi::lines : HttpApi::page);
+        return streams.open(name, id)
+                .thenCompose(stream -> RecordsPage.read(
+                                serving, stream, from, ReaderOptions.DEFAULT, limit, wait, minOffset)
+                        .thenApply(page -> withStreamId(lines ? lines(page) : page(page), stream.id())));
+    }
+
+    /** Parses a Last-Event-ID: {@code OFFSET@STREAM}, which only that stream accepts, or a bare offset. */
+    private static StartPosition resumeAfter(String eventId) {
+        int at = eventId.indexOf('@');
+        long next = parse("Last-Event-ID", at < 0 ? eventId : eventId.substring(0, at), 0, Long.MAX_VALUE - 1) + 1;
+        if (at < 0) {
+            return StartPosition.offset(next);
+        }
+        try {
+            return StartPosition.token(new PositionToken(StreamId.parse(eventId.substring(at + 1)), next, 0, 0));
+        } catch (IllegalArgumentException malformed) {
+            throw new StreamException.Invalid(
+                    "Last-Event-ID '%s' is malformed: %s".formatted(eventId, malformed.getMessage()));
+        }
     }
 
     private static HttpResponse page(RecordsPage page) {

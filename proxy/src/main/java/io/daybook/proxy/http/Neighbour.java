@@ -15,6 +15,7 @@ import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -39,15 +40,19 @@ record Neighbour(String address) {
         return Callers.of(context, request.headers().get(CALLER, ""));
     }
 
-    /** Has {@code request} answered there. Fails with Unavailable if nobody answers, or it was handed on too often. */
+    /** Forwards {@code request} with the id of its stream. Fails with Unavailable if nobody answers, or it was handed on too often. */
     CompletableFuture<HttpResponse> ask(
-            ServiceRequestContext context, AggregatedHttpRequest request, ProxyLinks links) {
+            ServiceRequestContext context, AggregatedHttpRequest request, StreamId stream, ProxyLinks links) {
         int hops = request.headers().getInt(HOPS, 0);
         if (hops >= HOPS_MAX || !links.reaches(address)) {
             return CompletableFuture.failedFuture(new StreamException.Unavailable(
                     Outcome.NOT_APPLIED, "the stream is changing hands; ask again in a moment", null));
         }
-        RequestHeadersBuilder headers = RequestHeaders.builder(request.method(), context.rawPath())
+        String path = context.rawPath();
+        if (context.queryParam("id") == null) {
+            path += (path.contains("?") ? "&" : "?") + "id=" + stream;
+        }
+        RequestHeadersBuilder headers = RequestHeaders.builder(request.method(), path)
                 .add(HOPS, Integer.toString(hops + 1))
                 .add(CALLER, caller(context, request));
         String type = request.headers().get(HttpHeaderNames.CONTENT_TYPE);

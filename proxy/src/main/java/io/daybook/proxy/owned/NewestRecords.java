@@ -30,7 +30,7 @@ final class NewestRecords {
 
     /** Whether {@code failure} says that the offset {@code start} lies beyond the tail. */
     private static boolean isEarly(Throwable failure, StartPosition start) {
-        return start.kind() == StartPosition.Kind.OFFSET
+        return (start.kind() == StartPosition.Kind.OFFSET || start.kind() == StartPosition.Kind.TOKEN)
                 && Futures.cause(failure) instanceof StreamException.OffsetBeyondTail;
     }
 

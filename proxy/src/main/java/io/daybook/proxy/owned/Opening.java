@@ -1,7 +1,7 @@
 package io.daybook.proxy.owned;
 
 import io.daybook.base.exec.Futures;
-import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
@@ -21,17 +21,17 @@ final class Opening {
      *
      * @param self the address of this proxy, which may still have the stream under the name it had before
      */
-    static CompletableFuture<StreamWriter> writer(Namespace namespace, String stream, String gone, String self) {
-        return namespace.openWriter(stream, WriterOptions.DEFAULT).exceptionallyCompose(failure -> {
+    static CompletableFuture<StreamWriter> writer(LogStream stream, String gone, String self) {
+        return stream.openWriter(WriterOptions.DEFAULT).exceptionallyCompose(failure -> {
             String owner = Futures.cause(failure) instanceof StreamException.Owned other
                     ? other.owner().address()
                     : "";
             if (owner.equals(gone) && !gone.isEmpty()) {
-                return namespace.openWriter(stream, WriterOptions.waiting(GONE_PATIENCE));
+                return stream.openWriter(WriterOptions.waiting(GONE_PATIENCE));
             }
             return owner.isEmpty() || Placement.isProxy(owner) && !owner.equals(self)
                     ? CompletableFuture.failedFuture(failure)
-                    : namespace.openWriter(stream, WriterOptions.waiting(OWNER_PATIENCE));
+                    : stream.openWriter(WriterOptions.waiting(OWNER_PATIENCE));
         });
     }
 }

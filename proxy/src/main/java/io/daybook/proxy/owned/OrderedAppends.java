@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Appends at this proxy, or has the owner append if its caller cannot reach that one. What is asked may come from any thread; the rest belongs to the loop.
  *
+ * <p>A session that has only a name resolves it with its first request, and then stays with that stream.
+ *
  * <p>Several requests are under way at a time only if whatever refuses one would refuse those behind it, too: else a later one could be stored behind a failure.
  */
 final class OrderedAppends implements Appends {
@@ -36,6 +38,7 @@ final class OrderedAppends implements Appends {
     private @Nullable Appends owner; // another proxy, if the caller cannot reach it
     private int turns; // how often the stream was looked for somewhere else
     private boolean stopped; // since a request has failed
+    private boolean identifying;
     private boolean over;
 
     /** @param hops how many proxies have handed the requests on */
@@ -126,6 +129,9 @@ final class OrderedAppends implements Appends {
             if (over) {
                 waiting.remove();
                 next.answer.completeExceptionally(behindFailure());
+            } else if (target.id() == 0) {
+                identify();
+                return;
             } else if (stopped || before != null && !next.goesAlongWith(before)) {
                 return;
             } else {
@@ -133,6 +139,24 @@ final class OrderedAppends implements Appends {
                 send(next);
             }
         }
+    }
+
+    private void identify() {
+        if (identifying) {
+            return;
+        }
+        identifying = true;
+        loop.<Target>adopt(streams.identify(target, 0))
+                .onComplete(
+                        identified -> {
+                            target = identified;
+                            sendWaiting();
+                        },
+                        failure -> {
+                            over = true;
+                            waiting.remove().answer.completeExceptionally(failure);
+                            sendWaiting();
+                        });
     }
 
     private void send(StreamTask request) {

@@ -15,6 +15,7 @@ final class Owned {
     @Nullable
     Throwable refusal; // why it is not
 
+    long id; // of the stream that is open or being opened, or 0 while that is not known
     boolean offered; // to another proxy
     int underWay;
     long sinceNanos;

@@ -1,5 +1,6 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -8,8 +9,10 @@ import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -18,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -28,10 +32,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Appends for whoever asks. The first append to a stream makes this proxy its owner, or another one whose turn it is; when none has come for a while the stream is given back. What it is asked may come
  * from any thread; the rest belongs to the loop.
+ *
+ * <p>Writers are cached by name, but a request is only ever served by the writer of its stream's id. A request without
+ * an id first has its name resolved in the metadata store, because the cache learns of changes late. A request with an
+ * id needs no such read: deleting a stream fences its writer.
  */
 public final class OwnedStreams implements AutoCloseable {
     private static final Duration TIDY_INTERVAL_MAX = Duration.ofSeconds(1);
     private static final int WAITING_MAX = 10_000; // for each stream
+    private static final int RESOLVING_MAX = 100_000; // for all streams
     private static final long WAITING_BYTES_MAX = 64 << 20; // for all
     private static final int GIVEN_AT_ONCE = 2; // so that none of them is away for long
 
@@ -47,6 +56,10 @@ public final class OwnedStreams implements AutoCloseable {
     private final TreeMap<String, Owned> streams = new TreeMap<>();
     private final TreeMap<String, CompletableFuture<Void>> closing = new TreeMap<>(); // given back, but not quite yet
     private final NameChanges names;
+    private final StreamRequests requests;
+    // Requests whose id differs from that of the cached writer, by name and id, while the name is resolved
+    private final TreeMap<String, List<StreamTask<?>>> rechecking = new TreeMap<>();
+    private int resolving; // requests that wait for the id of their stream
     private long waitingBytes; // in requests for streams that are being opened
     private long countedNanos;
     private long bytesPerSecond; // until then
@@ -61,6 +74,7 @@ public final class OwnedStreams implements AutoCloseable {
     /** @param self the address of this proxy, as {@code namespace} has it */
     public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
         this.namespace = namespace;
+        this.requests = new StreamRequests(namespace);
         this.limits = limits;
         this.self = self;
         this.proxies = proxies;
@@ -99,6 +113,15 @@ public final class OwnedStreams implements AutoCloseable {
             return new Target(name, 0, "");
         }
 
+        public Target withId(long next) {
+            return new Target(name, next, gone, waits, caller);
+        }
+
+        /** Returns this target for a caller that has found the proxy at {@code address} unreachable. */
+        public Target withGone(String address) {
+            return new Target(name, id, address, waits, caller);
+        }
+
         public Target by(String next) {
             return new Target(name, id, gone, waits, next);
         }
@@ -111,6 +134,38 @@ public final class OwnedStreams implements AutoCloseable {
         Target waiting() {
             return new Target(name, id, gone, true, caller);
         }
+    }
+
+    /**
+     * Adds the id of the stream to a target that has none. A caller that retries or forwards a request does this first,
+     * so that all attempts mean the same stream. Fails with NotFound, Throttled, Unavailable.
+     *
+     * @param bytes how much memory the request holds while it waits
+     */
+    public CompletableFuture<Target> identify(Target stream, long bytes) {
+        if (stream.id() != 0) {
+            return CompletableFuture.completedFuture(stream);
+        }
+        return Async.on(loop, () -> {
+            if (waitingBytes + bytes > WAITING_BYTES_MAX || resolving == RESOLVING_MAX) {
+                throw tooManyWaiting(stream);
+            }
+            waitingBytes += bytes;
+            resolving++;
+            return loop.<LogStream>adopt(namespace.open(stream.name()))
+                    .whenComplete((found, failure) -> {
+                        waitingBytes -= bytes;
+                        resolving--;
+                    })
+                    .thenApply(found -> stream.withId(found.id().value()));
+        });
+    }
+
+    private StreamException tooManyWaiting(Target stream) {
+        metrics.tooManyWaiting.increment();
+        return new StreamException.Throttled(
+                "too much waits already until stream %s can be written; come again in a moment"
+                        .formatted(stream.name()));
     }
 
     /** Appends as {@link StreamWriter#append} does. Fails with Owned, too, if another process has the stream and keeps it. */
@@ -169,12 +224,28 @@ public final class OwnedStreams implements AutoCloseable {
         return ask(stream, 0, true, StreamWriter::seal);
     }
 
+    /** Seals a stream, and describes the same stream afterwards. */
+    public CompletableFuture<StreamInfo> sealAndDescribe(Target stream) {
+        return ask(stream, 0, true, writer -> writer.seal().thenApply(done -> writer.stream()))
+                .thenCompose(id -> namespace.stream(stream.name(), id, OptionalLong.empty())
+                        .describe());
+    }
+
     private <T> CompletableFuture<T> ask(
             Target stream, long bytes, boolean again, Function<StreamWriter, CompletableFuture<T>> step) {
         Promise<T> answer = loop.promise();
         StreamTask<T> request = new StreamTask<>(stream, bytes, again, step, answer);
-        loop.run(() -> quotas.admit(stream, bytes, () -> serve(request), answer::completeExceptionally));
+        loop.run(() -> quotas.admit(stream, bytes, () -> identifyAndServe(request), answer::completeExceptionally));
         return answer;
+    }
+
+    private <T> void identifyAndServe(StreamTask<T> request) {
+        if (request.target().id() != 0 || closed) {
+            serve(request);
+            return;
+        }
+        loop.<Target>adopt(identify(request.target(), request.bytes()))
+                .onComplete(target -> serve(request.withTarget(target)), request.answer()::completeExceptionally);
     }
 
     private <T> void serve(StreamTask<T> request) {
@@ -184,9 +255,15 @@ public final class OwnedStreams implements AutoCloseable {
                             new StreamException.Closed(Outcome.NOT_APPLIED, "this proxy is ending; ask another one"));
             return;
         }
+        List<StreamTask<?>> earlier = rechecking.isEmpty() ? null : rechecking.get(recheckKey(request.target()));
+        if (earlier != null) {
+            awaitRecheck(request, earlier);
+            return;
+        }
         Owned known = streams.get(request.target().name());
-        StreamException trouble =
-                known == null ? probation.refusal(request.target().name()) : null;
+        StreamException trouble = known == null
+                ? probation.refusal(request.target().name(), request.target().id())
+                : null;
         if (trouble != null) {
             request.answer().completeExceptionally(trouble);
             return;
@@ -195,22 +272,18 @@ public final class OwnedStreams implements AutoCloseable {
         if (owned.writer != null) {
             serve(request, owned, owned.writer);
         } else if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || owned.waiting.size() == WAITING_MAX) {
-            metrics.tooManyWaiting.increment();
-            request.answer()
-                    .completeExceptionally(new StreamException.Throttled(
-                            "too much waits already until stream %s can be written; come again in a moment"
-                                    .formatted(request.target().name())));
+            request.answer().completeExceptionally(tooManyWaiting(request.target()));
         } else {
             waitingBytes += request.bytes();
             owned.waiting.add(() -> {
                 waitingBytes -= request.bytes();
                 StreamWriter writer = owned.writer;
                 Throwable refusal = owned.refusal;
-                if (refusal != null) {
+                if (refusal != null && owned.id == request.target().id()) {
                     request.answer().completeExceptionally(refusal);
                 } else if (writer != null) {
                     serve(request, owned, writer);
-                } else { // nobody took it
+                } else { // nobody took it, or the refusal concerns another stream of that name
                     serve(request);
                 }
             });
@@ -219,8 +292,8 @@ public final class OwnedStreams implements AutoCloseable {
 
     private <T> void serve(StreamTask<T> request, Owned owned, StreamWriter writer) {
         Target target = request.target();
-        if (target.id() != 0 && target.id() != writer.stream().value()) {
-            findAnew(request, owned);
+        if (target.id() != writer.stream().value()) {
+            recheck(request, owned);
             return;
         }
         owned.underWay++;
@@ -242,28 +315,51 @@ public final class OwnedStreams implements AutoCloseable {
         });
     }
 
-    /** The caller knows another stream by the name than we do: one of us is late. */
-    private <T> void findAnew(StreamTask<T> request, Owned owned) {
+    /**
+     * Resolves the name to find out whether the request or the cached writer is out of date. Later requests for the
+     * same stream wait behind this one, so that they keep their order.
+     */
+    private void recheck(StreamTask<?> request, Owned cached) {
         Target target = request.target();
-        onLoop(namespace.open(target.name()), (present, failure) -> {
-            if (present != null && present.id().value() == target.id()) {
-                release(target.name(), owned);
-                serve(request);
-            } else if (failure != null && !(failure instanceof StreamException.NotFound)) {
-                request.answer().completeExceptionally(failure);
+        List<StreamTask<?>> queue = rechecking.get(recheckKey(target));
+        if (queue != null) {
+            awaitRecheck(request, queue);
+            return;
+        }
+        List<StreamTask<?>> waiting = new ArrayList<>(List.of(request));
+        waitingBytes += request.bytes();
+        rechecking.put(recheckKey(target), waiting);
+        onLoop(requests.open(target.name(), target.id()), (found, failure) -> {
+            rechecking.remove(recheckKey(target));
+            waiting.forEach(each -> waitingBytes -= each.bytes());
+            if (failure == null) {
+                release(target.name(), cached);
+                waiting.forEach(this::serve);
             } else {
-                request.answer()
-                        .completeExceptionally(new StreamException.Deleted(
-                                Outcome.NOT_APPLIED,
-                                "the stream that was called %s is gone, and another one has its name"
-                                        .formatted(target.name())));
+                Throwable refusal =
+                        failure instanceof StreamException.NotFound ? StreamRequests.replaced(target.name()) : failure;
+                waiting.forEach(each -> each.answer().completeExceptionally(refusal));
             }
         });
+    }
+
+    private void awaitRecheck(StreamTask<?> request, List<StreamTask<?>> queue) {
+        if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || queue.size() == WAITING_MAX) {
+            request.answer().completeExceptionally(tooManyWaiting(request.target()));
+        } else {
+            waitingBytes += request.bytes();
+            queue.add(request);
+        }
+    }
+
+    private static String recheckKey(Target target) {
+        return target.id() + " " + target.name();
     }
 
     /** @param here whether no other proxy is to have it */
     private Owned open(Target target, boolean here) {
         Owned owned = new Owned();
+        owned.id = target.id();
         owned.offered = !here;
         streams.put(target.name(), owned);
         CompletableFuture<Void> before = closing.getOrDefault(target.name(), CompletableFuture.completedFuture(null));
@@ -300,8 +396,13 @@ public final class OwnedStreams implements AutoCloseable {
     private void openHere(Target target, Owned owned) {
         owned.offered = false;
         String gone = target.waits() ? target.gone() : "";
-        onLoop(Opening.writer(namespace, target.name(), gone, self), (writer, refusal) -> {
-            probation.tried(target.name(), refusal);
+        Promise<StreamWriter> opened = loop.<LogStream>adopt(requests.open(target.name(), target.id()))
+                .thenCompose(stream -> {
+                    owned.id = stream.id().value();
+                    return Opening.writer(stream, gone, self);
+                });
+        onLoop(opened, (writer, refusal) -> {
+            probation.tried(target.name(), owned.id, refusal);
             known(target.name(), owned, writer, refusal);
         });
     }
@@ -347,7 +448,7 @@ public final class OwnedStreams implements AutoCloseable {
 
     private void take(String stream, boolean handed, Promise<Void> answer) {
         Owned present = streams.get(stream);
-        StreamException trouble = present == null ? probation.refusal(stream) : null;
+        StreamException trouble = present == null ? probation.refusal(stream, 0) : null;
         if (trouble != null || closed || draining || present != null && present.offered && !handed) {
             answer.completeExceptionally(trouble == null ? Refusals.ending() : trouble);
         } else if (present != null && present.offered) {

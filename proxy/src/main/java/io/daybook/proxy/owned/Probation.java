@@ -14,18 +14,18 @@ final class Probation {
     private final Clock clock;
     private final TreeMap<String, Term> terms = new TreeMap<>();
 
-    private record Term(long untilNanos, long nanos, String why) {}
+    private record Term(long id, long untilNanos, long nanos, String why) {}
 
     Probation(Clock clock) {
         this.clock = clock;
     }
 
     /** Notes how an attempt ended; {@code refusal} is null if the stream is ours. */
-    void tried(String stream, @Nullable Throwable refusal) {
+    void tried(String stream, long id, @Nullable Throwable refusal) {
         if (refusal instanceof StreamException known && isTrouble(known.code())) {
             Term last = terms.get(stream);
             long nanos = last == null ? FIRST_NANOS : Math.min(MOST_NANOS, last.nanos() * 2);
-            terms.put(stream, new Term(clock.nanos() + nanos, nanos, String.valueOf(known.getMessage())));
+            terms.put(stream, new Term(id, clock.nanos() + nanos, nanos, String.valueOf(known.getMessage())));
         } else {
             terms.remove(stream);
         }
@@ -38,11 +38,11 @@ final class Probation {
         };
     }
 
-    /** Why {@code stream} is not tried now; null if it may be. */
+    /** Why {@code stream} is not tried now, or null. With an {@code id} other than 0, only failures of that stream count. */
     @Nullable
-    StreamException refusal(String stream) {
+    StreamException refusal(String stream, long id) {
         Term term = terms.get(stream);
-        if (term == null || term.untilNanos() <= clock.nanos()) {
+        if (term == null || term.untilNanos() <= clock.nanos() || (id != 0 && id != term.id())) {
             return null;
         }
         long millis = (term.untilNanos() - clock.nanos()) / 1_000_000 + 1;

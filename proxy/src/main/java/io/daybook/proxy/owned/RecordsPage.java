@@ -36,22 +36,9 @@ public record RecordsPage(Records records, long next, long tail) {
 
     private static final Duration MIN_OFFSET_PATIENCE = Duration.ofSeconds(5);
 
-    /** As {@link #read(Serving, LogStream, StartPosition, ReaderOptions, int, Duration, long)}, of the stream called {@code stream}. */
-    public static CompletableFuture<RecordsPage> read(
-            Serving serving,
-            String stream,
-            StartPosition start,
-            ReaderOptions options,
-            int limit,
-            Duration wait,
-            long minOffset) {
-        return serving.namespace()
-                .open(stream)
-                .thenCompose(found -> read(serving, found, start, options, limit, wait, minOffset));
-    }
-
     /**
-     * As the other, for a client who knows of records of which bookies may not have heard yet: waits a moment where it wants to begin behind them.
+     * Reads a page. Waits briefly if {@code start} is after the tail, because the client may know of records that the
+     * bookies have not seen confirmed yet.
      *
      * @param minOffset answers when the records before it can be read, or with OffsetBeyondTail if that takes longer than 5 s and {@code wait}; 0 for whatever there is
      */

@@ -11,4 +11,10 @@ import io.daybook.namespace.Namespace;
  * @param tails lets many follow them
  * @param loop for timers
  */
-public record Serving(Namespace namespace, OwnedStreams owned, SharedTails tails, Loop loop) {}
+public record Serving(Namespace namespace, OwnedStreams owned, SharedTails tails, Loop loop) {
+
+    /** Returns the service for requests that need no owner. */
+    public StreamRequests streams() {
+        return new StreamRequests(namespace);
+    }
+}

@@ -7,8 +7,6 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import java.util.TreeMap;
@@ -44,10 +42,13 @@ public final class SharedTails {
 
     /** Reads as {@link Namespace#openReader} does, for somebody who means to follow the stream. */
     public CompletableFuture<StreamReader> open(String stream, StartPosition start, ReaderOptions options) {
-        return namespace
-                .open(stream)
-                .thenCompose(found -> NewestRecords.openReader(found, start, options, loop)
-                        .thenApply(own -> new Follower(this, found, own, options, loop)));
+        return namespace.open(stream).thenCompose(found -> open(found, start, options));
+    }
+
+    /** Opens a reader of a stream that has been resolved already. */
+    public CompletableFuture<StreamReader> open(LogStream stream, StartPosition start, ReaderOptions options) {
+        return NewestRecords.openReader(stream, start, options, loop)
+                .thenApply(own -> new Follower(this, stream, own, options, loop));
     }
 
     /** Counts what somebody gets to read. Any thread. */
@@ -109,21 +110,5 @@ public final class SharedTails {
                 keptBytes -= each.tail == null ? 0 : each.tail.shrink(most);
             }
         }
-    }
-
-    /** {@code reader}, if it reads the stream {@code id}, or that is 0. Else closes it and fails with Deleted: its name has come to mean another stream. */
-    public static StreamReader checked(StreamReader reader, String name, long id) {
-        if (id == 0 || reader.stream().value() == id) {
-            return reader;
-        }
-        reader.close();
-        throw renamed(name);
-    }
-
-    /** For a name that has come to mean another stream than its user knows. */
-    public static StreamException renamed(String name) {
-        return new StreamException.Deleted(
-                Outcome.NOT_APPLIED,
-                "the stream that was called %s is gone, and another one has its name".formatted(name));
     }
 }

@@ -30,6 +30,10 @@ record StreamTask<T>(
         return records.size() + content; // an empty record is one, too
     }
 
+    StreamTask<T> withTarget(Target next) {
+        return new StreamTask<>(next, bytes, again, step, answer);
+    }
+
     StreamTask<T> forTheLastTime() {
         return new StreamTask<>(target, bytes, false, step, answer);
     }

@@ -51,6 +51,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** Messages and what they mean, both ways. Arrays of records are shared, not copied, where the library allows it. */
@@ -297,6 +298,11 @@ public final class Messages {
                 response.getDuplicate());
     }
 
+    /** Converts the optional field {@code name_version} of a request. */
+    public static OptionalLong nameVersion(boolean present, long version) {
+        return present ? OptionalLong.of(version) : OptionalLong.empty();
+    }
+
     // ---- positions
 
     public static StartPosition start(Position position) {
@@ -356,7 +362,8 @@ public final class Messages {
         return switch (start.kind()) {
             case HEAD -> position.setPlace(Position.Place.HEAD).build();
             case TAIL -> position.setPlace(Position.Place.TAIL).build();
-            case OFFSET, TOKEN -> position.setOffset(start.value()).build();
+            case OFFSET -> position.setOffset(start.value()).build();
+            case TOKEN -> position.setToken(String.valueOf(start.token())).build();
             case LAST -> position.setLast(start.value()).build();
             case TIME -> position.setTime(start.value()).build();
             case TXID -> position.setTxid(start.value()).build();

@@ -15,6 +15,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -69,6 +70,60 @@ class HttpApiTest {
         assertThat(send("GET", url + "/things%2Fa%3Ab", "").body()).contains("\"head\":0,\"tail\":0,\"sealed\":false");
         assertThat(send("DELETE", url + "/things%2Fa%3Ab", "").statusCode()).isEqualTo(204);
         assertThat(send("GET", url + "/things%2Fa%3Ab", "").statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void aRequestWithAnIdDoesNotReachAnotherStreamOfThatName() throws Exception {
+        send("PUT", url + "/pinned", "");
+        String id = appendText("pinned", "old")
+                .headers()
+                .firstValue("Daybook-Stream-Id")
+                .orElseThrow();
+        for (String proxy : List.of(url, other)) {
+            assertThat(send("POST", proxy + "/pinned/records?id=" + id, "x", "Content-Type", "text/plain")
+                            .statusCode())
+                    .isEqualTo(200);
+        }
+        send("DELETE", other + "/pinned?id=" + id, "");
+        send("PUT", other + "/pinned", "");
+        appendText("pinned", "new");
+
+        for (String proxy : List.of(url, other)) {
+            assertThat(List.of(
+                            send("GET", proxy + "/pinned?id=" + id, ""),
+                            send("GET", proxy + "/pinned/records?id=" + id, ""),
+                            send("POST", proxy + "/pinned/records?id=" + id, "x", "Content-Type", "text/plain"),
+                            send("POST", proxy + "/pinned:truncate?id=" + id, "{\"before\":1}"),
+                            send("POST", proxy + "/pinned:seal?id=" + id, "")))
+                    .allMatch(response -> response.statusCode() == 404);
+            send("DELETE", proxy + "/pinned?id=" + id, "");
+        }
+        assertThat(send("GET", url + "/pinned", "").body()).contains("\"head\":0,\"tail\":1,\"sealed\":false");
+        assertThat(send("GET", url + "/pinned?id=7", "").statusCode()).isEqualTo(400);
+    }
+
+    @Test
+    void eventsDoNotResumeInAnotherStreamOfThatName() throws Exception {
+        send("PUT", url + "/resumed", "");
+        appendText("resumed", "a\nb");
+        send("POST", url + "/resumed:seal", "");
+        String events = send("GET", url + "/resumed/records", "", "Accept", "text/event-stream")
+                .body();
+        String afterFirst = events.lines()
+                .filter(line -> line.startsWith("id:0@"))
+                .findFirst()
+                .orElseThrow()
+                .substring(3);
+        String[] resume = {"Accept", "text/event-stream", "Last-Event-ID", afterFirst};
+        assertThat(send("GET", url + "/resumed/records", "", resume).body()).startsWith("id: 1\n");
+
+        send("DELETE", url + "/resumed", "");
+        send("PUT", url + "/resumed", "");
+        appendText("resumed", "c\nd");
+        send("POST", url + "/resumed:seal", "");
+
+        assertThat(send("GET", url + "/resumed/records", "", resume).body())
+                .contains("\"status\":400", "belongs to stream");
     }
 
     @Test
