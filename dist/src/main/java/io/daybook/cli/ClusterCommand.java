@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
         description = "The cluster as a whole.",
         subcommands = {
             ClusterCommand.Init.class,
+            ClusterCommand.Bind.class,
             ClusterCommand.Upkeep.class,
             AuditCommand.class,
             OperationsCommand.class,
@@ -44,6 +45,11 @@ final class ClusterCommand extends Group {
         @Override
         void check() {
             StreamCommand.Base.usage(() -> NamespaceLayout.of(streamRoot, StreamCommand.NAMESPACE));
+            if (!acl && !streamRoot.equals(StreamCommand.ROOT)) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "--stream-root applies only with --acl: a cluster does not store its stream root; pass it to each proxy and stream command");
+            }
         }
 
         @Override
@@ -60,6 +66,32 @@ final class ClusterCommand extends Group {
             } else {
                 System.out.println("cluster %s at %s".formatted(result.get("instanceId"), result.get("root")));
             }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "bind",
+            description =
+                    "Assigns a namespace of an earlier release to this cluster. Needed only if several clusters share a ZooKeeper and the namespace's ledgers do not show whose it is.",
+            footer = {"", "Example: daybook cluster bind --namespace default"})
+    static final class Bind extends OnCluster {
+        @Mixin
+        private final StreamCommand.NamespaceOptions namespace = new StreamCommand.NamespaceOptions();
+
+        @Override
+        void check() {
+            namespace.check();
+        }
+
+        @Override
+        int run(Connection connection) {
+            NamespaceLayout bound =
+                    connection.binding(namespace.root, namespace.name).adopt().join();
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("namespace", bound.root());
+            result.put("cluster", connection.layout().root());
+            StreamCommand.print(result, output.json());
             return ExitCode.OK;
         }
     }
@@ -83,7 +115,12 @@ final class ClusterCommand extends Group {
             try (UntilInterrupted running = new UntilInterrupted();
                     Janitor janitor = connection.janitor(namespace.root, namespace.name)) {
                 janitor.start();
-                System.err.println("looking after the streams of " + namespace.root + "/" + namespace.name);
+                System.err.println("looking after the streams of "
+                        + connection
+                                .binding(namespace.root, namespace.name)
+                                .resolve()
+                                .join()
+                                .root());
                 running.await();
             }
             return ExitCode.OK;

@@ -154,6 +154,7 @@ final class ProxyCommand extends Group {
             if (proxy == null) {
                 return super.call();
             }
+            namespace.checkForProxy(metadata);
             try (Asked asked = Asked.at(proxy, client)) {
                 return list(asked);
             }

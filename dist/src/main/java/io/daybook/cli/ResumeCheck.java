@@ -4,6 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.PositionToken;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
@@ -110,8 +111,9 @@ final class ResumeCheck {
     }
 
     private LogRecord read(long offset) {
-        try (StreamReader reader =
-                namespace.openReader(stream, StartPosition.offset(offset)).join()) {
+        try (StreamReader reader = namespace
+                .openReader(stream, StartPosition.token(new PositionToken(writer.stream(), offset, 0, 0)))
+                .join()) {
             for (ReadRecord record :
                     reader.next(1, Integer.MAX_VALUE, READ_TIMEOUT).join()) {
                 LogRecord content = record.content();

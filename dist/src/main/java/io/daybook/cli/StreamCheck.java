@@ -5,6 +5,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerState;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
@@ -52,12 +53,13 @@ final class StreamCheck extends OnCluster {
         List<String> problems = new ArrayList<>();
         long read = 0;
         try (Namespace opened = connection.namespace(namespace.root, namespace.name)) {
-            StreamInfo info = opened.describe(name).join();
+            LogStream stream = opened.open(name).join();
+            StreamInfo info = stream.describe().join();
             for (StreamInfo.Segment segment : info.segments()) {
                 check(segment, connection, problems);
             }
             if (records && problems.isEmpty()) {
-                read = read(opened, info, problems);
+                read = read(stream, info, problems);
             }
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("stream", name);
@@ -95,9 +97,9 @@ final class StreamCheck extends OnCluster {
     }
 
     /** Reads all records up to the first that is damaged or lost; says how many. */
-    private long read(Namespace opened, StreamInfo info, List<String> problems) {
+    private long read(LogStream stream, StreamInfo info, List<String> problems) {
         long next = info.head();
-        try (StreamReader reader = opened.openReader(name, StartPosition.head()).join()) {
+        try (StreamReader reader = stream.openReader(StartPosition.head()).join()) {
             while (next < info.tail()) {
                 Records some;
                 try {

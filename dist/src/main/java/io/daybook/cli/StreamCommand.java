@@ -6,6 +6,7 @@ import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.proxy.ProxyClient;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
@@ -48,24 +49,47 @@ final class StreamCommand extends Group {
     static final String ROOT = "/daybook";
     static final String NAMESPACE = "default";
 
-    /** Which namespace. */
+    /** Selects a namespace. */
     static final class NamespaceOptions {
+        String root = ROOT;
+        String name = NAMESPACE;
+        private @Nullable String givenOption;
+
         @Option(
                 names = "--stream-root",
                 paramLabel = "PATH",
-                defaultValue = ROOT,
-                description = "where streams live in ZooKeeper (default ${DEFAULT-VALUE})")
-        String root = ROOT;
+                description = "where streams live in ZooKeeper (default " + ROOT + ")")
+        void root(@Nullable String path) {
+            if (path != null) {
+                root = path;
+                givenOption = "--stream-root";
+            }
+        }
 
-        @Option(
-                names = "--namespace",
-                paramLabel = "NAME",
-                defaultValue = NAMESPACE,
-                description = "which namespace (default ${DEFAULT-VALUE})")
-        String name = NAMESPACE;
+        @Option(names = "--namespace", paramLabel = "NAME", description = "which namespace (default " + NAMESPACE + ")")
+        void name(@Nullable String namespace) {
+            if (namespace != null) {
+                name = namespace;
+                givenOption = "--namespace";
+            }
+        }
 
         void check() {
             Base.usage(() -> NamespaceLayout.of(root, name));
+        }
+
+        /** Rejects options that select a cluster or a namespace, which a command cannot honour through a proxy. */
+        void checkForProxy(MetadataOption metadata) {
+            String option = metadata.onCommandLine() ? "--metadata" : givenOption;
+            if (option != null) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "%s cannot be combined with --proxy: a proxy serves the cluster and namespace that it was started with; leave out one of the two"
+                                .formatted(option));
+            }
+            if (metadata.given() != null) {
+                System.err.println("--proxy overrides DAYBOOK_METADATA");
+            }
         }
     }
 
@@ -87,6 +111,7 @@ final class StreamCommand extends Group {
             if (proxies == null) {
                 return super.call();
             }
+            namespace.checkForProxy(metadata);
             check();
             CompletableFuture<Namespace> connecting = usage(() ->
                     ProxyClient.connect("daybook://" + proxies, client.read().proxies()));
@@ -127,6 +152,11 @@ final class StreamCommand extends Group {
         String name() {
             return name;
         }
+
+        /** Resolves the name. A command does this once, so that it acts on the stream that it has looked at. */
+        LogStream open(Namespace namespace) {
+            return namespace.open(name).join();
+        }
     }
 
     /** How a stream is made, as far as the command line says. */
@@ -155,8 +185,8 @@ final class StreamCommand extends Group {
             });
         }
 
-        void create(Namespace namespace, String name) {
-            namespace.create(name, over(namespace.defaults().join())).join();
+        LogStream create(Namespace namespace, String name) {
+            return namespace.create(name, over(namespace.defaults().join())).join();
         }
 
         /** Makes the stream unless there is one of that name. */
@@ -187,8 +217,7 @@ final class StreamCommand extends Group {
 
         @Override
         int run(Namespace namespace) {
-            options.create(namespace, name());
-            print(namespace.describe(name()).join(), output.json());
+            print(options.create(namespace, name()).describe().join(), output.json());
             return ExitCode.OK;
         }
     }
@@ -301,11 +330,12 @@ final class StreamCommand extends Group {
 
         @Override
         int run(Namespace namespace) {
-            StreamInfo info = namespace.describe(name()).join();
+            LogStream stream = open(namespace);
+            StreamInfo info = stream.describe().join();
             String what = "stream %s (%d records)".formatted(name(), info.recordCount());
             boolean proceed = confirm.proceed("delete " + what);
             if (proceed) {
-                namespace.delete(name()).join();
+                stream.delete().join();
                 System.err.println("deleted " + what);
             }
             output.deleted("stream", name(), proceed);

@@ -3,6 +3,7 @@ package io.daybook.cli;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -40,9 +41,10 @@ final class StreamCursors extends Group {
     static final class ListAll extends StreamCommand.OnStream {
         @Override
         int run(Namespace namespace) {
-            long tail = namespace.describe(name()).join().tail();
+            LogStream stream = open(namespace);
+            long tail = stream.tail().join();
             Table table = new Table("cursor", "offset", "behind", "holder", "updated");
-            for (CursorInfo cursor : namespace.cursors(name()).join()) {
+            for (CursorInfo cursor : stream.cursors().join()) {
                 Map<String, Object> row = new LinkedHashMap<>();
                 row.put("cursor", cursor.name());
                 row.put("offset", cursor.offset());
@@ -83,13 +85,14 @@ final class StreamCursors extends Group {
 
         @Override
         int run(Namespace namespace) throws InterruptedException {
-            long tail = namespace.describe(name()).join().tail();
+            LogStream stream = open(namespace);
+            long tail = stream.tail().join();
             if (offset > tail) {
                 throw new CommandFailure(
                         ExitCode.NOT_FOUND,
                         "stream %s has no offset %d: its tail is at %d".formatted(name(), offset, tail));
             }
-            StreamCursor cursor = take(namespace);
+            StreamCursor cursor = take(stream);
             cursor.reset(offset).join();
             cursor.release().join();
             if (output.json()) {
@@ -101,9 +104,9 @@ final class StreamCursors extends Group {
         }
 
         /** Waits while the holder may be gone, but not for one that lives. */
-        private StreamCursor take(Namespace namespace) throws InterruptedException {
+        private StreamCursor take(LogStream stream) throws InterruptedException {
             CompletableFuture<StreamCursor> taken =
-                    namespace.openCursor(name(), cursor(), CursorOptions.DEFAULT.withTakeOver(takeOver));
+                    stream.openCursor(cursor(), CursorOptions.DEFAULT.withTakeOver(takeOver));
             try {
                 taken.get(CursorOptions.DEFAULT.lease().plusSeconds(5).toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException held) {

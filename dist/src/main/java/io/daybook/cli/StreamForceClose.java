@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,10 +25,11 @@ final class StreamForceClose extends StreamCommand.OnStream {
 
     @Override
     int run(Namespace namespace) {
+        LogStream stream = open(namespace);
         if (confirm.proceed("give up segment %d of stream %s and what is in it".formatted(segment, name()))) {
-            namespace.forceClose(name(), segment).join();
+            stream.forceClose(segment).join();
         }
-        StreamCommand.print(namespace.describe(name()).join(), output.json());
+        StreamCommand.print(stream.describe().join(), output.json());
         return ExitCode.OK;
     }
 }

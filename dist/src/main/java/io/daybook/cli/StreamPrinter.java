@@ -3,14 +3,18 @@ package io.daybook.cli;
 import io.daybook.base.error.Advice;
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -34,9 +38,10 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
     final int follow(Namespace namespace, StartPosition from) {
         Results out = new Results(System.out);
         StartPosition position = from;
+        Supplier<LogStream> stream = resolvedOnce(namespace);
         boolean interrupted = false;
         while (true) {
-            try (StreamReader reader = namespace.openReader(name(), position).join()) {
+            try (StreamReader reader = stream.get().openReader(position).join()) {
                 if (interrupted) {
                     interrupted = false;
                     System.err.println("the cluster answers again; going on at offset " + reader.offset());
@@ -63,6 +68,16 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
                         .join();
             }
         }
+    }
+
+    /** Keeps the first stream that the name resolves to: an offset means nothing in a later stream of that name. */
+    private Supplier<LogStream> resolvedOnce(Namespace namespace) {
+        AtomicReference<@Nullable LogStream> resolved = new AtomicReference<>();
+        return () -> {
+            LogStream stream = Objects.requireNonNullElseGet(resolved.get(), () -> open(namespace));
+            resolved.set(stream);
+            return stream;
+        };
     }
 
     private static boolean worthWaiting(Advice advice) {

@@ -61,19 +61,19 @@ final class StreamRead extends StreamPrinter {
         } catch (CompletionException unknownTail) {
             // The last segment is unreadable, but those before it may be intact.
             if (Futures.cause(unknownTail) instanceof StreamException.Unavailable
-                    && printBeforeFailure(namespace, unknownTail)) {
+                    && printBeforeFailure(stream, unknownTail)) {
                 return ExitCode.OK;
             }
             throw unknownTail;
         }
-        printUpTo(namespace, tail, true);
+        printUpTo(stream, tail, true);
         return ExitCode.OK;
     }
 
     /** Prints what is readable without knowing the tail. Returns whether that was all that --count asked for. */
-    private boolean printBeforeFailure(Namespace namespace, CompletionException unknownTail) {
+    private boolean printBeforeFailure(LogStream stream, CompletionException unknownTail) {
         try {
-            return printUpTo(namespace, Long.MAX_VALUE, false);
+            return printUpTo(stream, Long.MAX_VALUE, false);
         } catch (CompletionException unreadable) {
             unknownTail.addSuppressed(unreadable);
             return false;
@@ -81,9 +81,9 @@ final class StreamRead extends StreamPrinter {
     }
 
     /** Returns false if no record arrived in time and {@code keepWaiting} is false. */
-    private boolean printUpTo(Namespace namespace, long tail, boolean keepWaiting) {
+    private boolean printUpTo(LogStream stream, long tail, boolean keepWaiting) {
         Results out = new Results(System.out);
-        try (StreamReader reader = namespace.openReader(name(), from).join()) {
+        try (StreamReader reader = stream.openReader(from).join()) {
             long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;
             while (reader.offset() < end) {
                 int most = (int) Math.min(10_000, end - reader.offset());

@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -15,8 +16,9 @@ final class StreamRename extends StreamCommand.OnStream {
 
     @Override
     int run(Namespace namespace) {
-        namespace.rename(name(), next).join();
-        StreamCommand.print(namespace.describe(next).join(), output.json());
+        LogStream stream = open(namespace);
+        stream.rename(next).join();
+        StreamCommand.print(stream.describe().join(), output.json());
         return ExitCode.OK;
     }
 }

@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -23,12 +24,12 @@ final class StreamSeal extends StreamCommand.OnStream {
 
     @Override
     int run(Namespace namespace) {
+        LogStream stream = open(namespace);
         if (confirm.proceed("seal stream " + name())) {
-            namespace
-                    .seal(name(), takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNER_WAIT))
+            stream.seal(takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNER_WAIT))
                     .join();
         }
-        StreamCommand.print(namespace.describe(name()).join(), output.json());
+        StreamCommand.print(stream.describe().join(), output.json());
         return ExitCode.OK;
     }
 }

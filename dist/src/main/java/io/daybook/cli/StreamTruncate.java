@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamInfo;
 import picocli.CommandLine.Command;
@@ -25,10 +26,11 @@ final class StreamTruncate extends StreamCommand.OnStream {
 
     @Override
     int run(Namespace namespace) {
-        StreamInfo now = namespace.describe(name()).join();
+        LogStream stream = open(namespace);
+        StreamInfo now = stream.describe().join();
         if (confirm.proceed("delete records of stream %s, which has offsets %d to %d, before %s"
                 .formatted(name(), now.head(), now.tail(), Converters.text(before)))) {
-            now = namespace.truncate(name(), before).join();
+            now = stream.truncate(before).join();
         }
         StreamCommand.print(now, output.json());
         return ExitCode.OK;

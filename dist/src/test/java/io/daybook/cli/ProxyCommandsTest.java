@@ -6,6 +6,7 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyServer;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -78,6 +79,34 @@ class ProxyCommandsTest {
 
     private static String line(String proxy, String state, int streams) {
         return "{\"proxy\":\"%s\",\"state\":\"%s\",\"streams\":%d,\"bytesPerS\":0}".formatted(proxy, state, streams);
+    }
+
+    @Test
+    void optionsThatAProxyCannotHonourAreRefused() {
+        String proxy = first.address().toString();
+        Map.of("--namespace", "default", "--stream-root", "/other", "--metadata", uri)
+                .forEach((option, value) -> {
+                    Ran.daybook("stream", "delete", "none", "--yes", "--proxy", proxy, option, value)
+                            .refused(ExitCode.USAGE, option + " cannot be combined with --proxy");
+                    Ran.daybook("proxy", "list", "--proxy", proxy, option, value)
+                            .refused(ExitCode.USAGE, option + " cannot be combined with --proxy");
+                });
+        Ran.daybook("cluster", "init", "--metadata", uri, "--stream-root", "/other")
+                .refused(ExitCode.USAGE, "only with --acl");
+    }
+
+    @Test
+    void aNamespaceIsBoundToOneOfTwoClustersOnAZooKeeper() {
+        String staging = uri + "-staging";
+        Ran.daybook("cluster", "init", "--metadata", staging).fine(0);
+        connection.store().ensure("/daybook/earlier/streams", connection.loop()).join();
+
+        Ran.daybook("stream", "list", "--namespace", "earlier", "--metadata", staging)
+                .refused(ExitCode.REFUSED, "daybook cluster bind");
+        Ran.daybook("cluster", "bind", "--namespace", "earlier", "--metadata", uri)
+                .fine(0);
+        Ran.daybook("cluster", "bind", "--namespace", "earlier", "--metadata", staging)
+                .refused(ExitCode.REFUSED, "another cluster");
     }
 
     @Test
