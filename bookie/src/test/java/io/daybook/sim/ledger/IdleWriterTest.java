@@ -94,8 +94,6 @@ class IdleWriterTest {
 
         cluster.bookie(wiped).forget(0);
         cluster.bookie(wiped).node().restart();
-        cluster.world.runFor(SOON);
-        cluster.mark(List.of(writer.ledger()), wiped.value());
         cluster.world.runFor(LATER);
 
         List<BookieId> holders =
