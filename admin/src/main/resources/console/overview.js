@@ -77,7 +77,7 @@ function load(overview, bookies) {
     ["Entries written", `${count(sum((report) => report.received?.entriesPerSecond))}/s`],
     ["Bytes written", `${bytes(sum((report) => report.received?.bytesPerSecond))}/s`],
     ["Fullest disk", tightest ? `${percent(tightest.freeBytes, tightest.totalBytes)} free` : "–"],
-    ["Ledgers to repair", h("a", { href: "#/repair" }, count(overview.ledgersToRepair))],
+    ["Ledgers to repair", h("a", { href: "#/repair" }, count(overview.ledgersToRepair), overview.bookiesAtRisk > 0 && ` (${plural(overview.bookiesAtRisk, "bookie")} at risk)`)],
     ["Operations", h("a", { href: "#/operations" }, count(overview.operations))],
   );
 }

@@ -17,8 +17,14 @@ function page(repair) {
       ["Auditor", repair.auditor ? bookieLink(repair.auditor) : "none at the moment"],
       ["Ledgers to repair", count(repair.ledgers)],
     ),
+    repair.risks.length > 0 &&
+      table(
+        "Bookies whose copies are at risk",
+        [{ title: "Bookie" }, { title: "Problem" }],
+        repair.risks.map((risk) => ({ key: `${risk.bookie} ${risk.kind}`, cells: [bookieLink(risk.bookie), risk.problem] })),
+      ),
     repair.ledgers === 0
-      ? nothing("Every ledger has all its copies, as far as the cluster knows.")
+      ? nothing(unmarked(repair))
       : [
           progress(repair.progress, "ledger"),
           table(
@@ -32,4 +38,12 @@ function page(repair) {
           repair.marks.length < repair.ledgers && h("p.quiet", null, `These are the first ${count(repair.marks.length)}.`),
         ],
   ];
+}
+
+/** The absence of marks proves nothing while a bookie is at risk or the metadata store is unavailable. */
+function unmarked(repair) {
+  if (repair.allCopies) return "Every ledger has all its copies, as far as the cluster knows.";
+  if (repair.risks.length > 0) return "No ledger is marked for repair, but the ledgers on these bookies lack copies.";
+  if (repair.hintedLedgers > 0) return "Missing copies were reported. They are repaired once their fragment is sealed.";
+  return "The metadata store does not respond, so the state of the copies is unknown.";
 }

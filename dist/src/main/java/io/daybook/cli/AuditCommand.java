@@ -1,66 +1,90 @@
 package io.daybook.cli;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.repair.CopyAudit;
 import io.daybook.bookie.repair.RepairStatus;
+import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.CopyRisks;
+import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.RepairReason;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code daybook cluster audit}: which ledgers lack copies. */
+/** {@code daybook cluster audit}: reports the ledgers that lack copies, and the bookies that put copies at risk. */
 @Command(
         name = "audit",
         description = {
-            "Prints who looks for lost copies, and which ledgers wait for repair and why.",
-            "Exit status 7: some do, or with --copies, some copies are missing."
+            "Prints the auditor, the ledgers that wait for repair, and the bookies that hold copies but are down, wiped or suspect.",
+            "Exits with 7 if there are any, or with --copies, if a copy is missing, damaged or unavailable."
         },
         footer = {
             "",
             "Examples: daybook cluster audit",
-            "          daybook cluster audit --copies    asks the bookies for every entry of every ledger"
+            "          daybook cluster audit --copies             reads every copy of every entry",
+            "          daybook cluster audit --copies --repair    also marks the ledgers that lack copies"
         })
 final class AuditCommand extends OnCluster {
     private static final int MARKS_MAX = 1000;
 
     @Option(
             names = "--copies",
-            description = "compare what the bookies have with the record of each ledger; takes a moment per ledger")
+            description = "read every copy of every entry from the bookies, and verify its checksum")
     private boolean copies;
+
+    @Option(
+            names = "--no-verify",
+            description = "with --copies: only compare the bookies' lists of entries; fast, but finds no new damage")
+    private boolean noVerify;
+
+    @Option(names = "--repair", description = "with --copies: mark ledgers with missing or damaged copies for repair")
+    private boolean repair;
+
+    @Override
+    void check() {
+        if (!copies && (repair || noVerify)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "%s needs --copies".formatted(repair ? "--repair" : "--no-verify"));
+        }
+    }
 
     @Override
     int run(Connection connection) {
         try (RepairAccess access = connection.repairs()) {
-            RepairStatus status = RepairStatus.read(
-                            access.store(),
-                            access.store().cluster(),
-                            MARKS_MAX,
-                            access.home().loop())
-                    .join();
-            boolean fine = copies ? compare(access) : status.marked() == 0;
-            if (!copies) {
-                print(status);
-            }
+            boolean fine = copies ? auditCopies(access) : printStatus(access);
             return fine ? ExitCode.OK : ExitCode.PROBLEMS;
         }
     }
 
-    private void print(RepairStatus status) {
+    /** Returns whether no copy is known to be missing or at risk. */
+    private boolean printStatus(RepairAccess access) {
+        // Risks turn into marks, so reading them first cannot miss both.
+        CopyRisks risks = risks(access);
+        RepairStatus status = status(access, MARKS_MAX);
         Map<String, Object> summary = new LinkedHashMap<>();
         summary.put("repair", status.on() ? "on" : "off");
         summary.put(
                 "auditor", status.auditor() == null ? "none" : status.auditor().value());
         summary.put("ledgersToRepair", status.marked());
+        summary.put("ledgersWithHints", risks.hintedLedgers());
+        summary.put("bookiesAtRisk", risks.bookies().size());
         if (output.json()) {
             System.out.println(JsonOutput.line(summary));
         } else {
             summary.forEach((name, value) -> System.out.println("%-16s %s".formatted(name, value)));
+        }
+        if (!risks.bookies().isEmpty()) {
+            Table table = new Table("bookie", "state", "problem");
+            risks.bookies().forEach(risk -> table.row(risk.bookie(), risk.kind(), risk.problem()));
+            table.print(System.out, output.json());
         }
         if (!status.marks().isEmpty()) {
             Table table = new Table("ledger", "bookie", "reason", "since", "obstacle");
@@ -69,47 +93,100 @@ final class AuditCommand extends OnCluster {
                             .forEach((bookie, reasons) -> table.row(
                                     mark.ledger(),
                                     bookie,
-                                    reasons.stream().map(each -> each.words()).collect(Collectors.joining(", ")),
+                                    reasons.stream().map(RepairReason::words).collect(Collectors.joining(", ")),
                                     mark.sinceMillis() == 0 ? "" : Instant.ofEpochMilli(mark.sinceMillis()),
                                     mark.obstacle())));
             table.print(System.out, output.json());
         }
+        return status.marked() == 0 && risks.isEmpty();
     }
 
-    /** Whether every copy of every ledger is there. */
-    private boolean compare(RepairAccess access) {
+    private static RepairStatus status(RepairAccess access, int marksMax) {
+        return RepairStatus.read(
+                        access.store(),
+                        access.store().cluster(),
+                        marksMax,
+                        access.home().loop())
+                .join();
+    }
+
+    /** A bookie that is down is no risk if no ledger names it. */
+    private static CopyRisks risks(RepairAccess access) {
+        CopyRisks risks = CopyRisks.read(
+                        access.store(),
+                        access.store().cluster(),
+                        access.registry(),
+                        access.home().loop())
+                .join();
+        Set<BookieId> down = risks.of(CopyRisks.Kind.DOWN);
+        return down.isEmpty()
+                ? risks
+                : risks.withDownOnly(new CopyAudit(access).inUse(down).join());
+    }
+
+    /** Returns whether every copy of every ledger exists. */
+    private boolean auditCopies(RepairAccess access) {
         CopyAudit audit = new CopyAudit(access);
         long[] ledgers = access.home().metadata().list(access.home().loop()).join();
         Table table = new Table("ledger", "bookie", "missing", "problem");
-        List<LedgerId> lacking = new ArrayList<>();
         long entries = 0;
+        int lacking = 0;
+        int marked = 0;
         try (Progress progress = new Progress("auditing", "ledgers", ledgers.length, SystemClock.INSTANCE)) {
-            for (long id : ledgers) {
-                CopyAudit.Copies found = audit.of(new LedgerId(id)).join();
-                progress.step(1);
-                if (found == null) {
-                    continue;
+            for (int i = 0; i < ledgers.length; i++) {
+                LedgerId ledger = new LedgerId(ledgers[i]);
+                try {
+                    CopyAudit.Copies found = (noVerify ? audit.of(ledger) : audit.verify(ledger)).join();
+                    if (found != null) {
+                        entries += found.entries();
+                        addRows(table, found);
+                        marked += repair && audit.requestRepair(found).join() ? 1 : 0;
+                        lacking += found.whole() ? 0 : 1;
+                    }
+                } catch (CompletionException failure) {
+                    if (!(Futures.cause(failure) instanceof MalformedMetadataException malformed)) {
+                        throw failure;
+                    }
+                    table.row(ledgers[i], "", "", String.valueOf(malformed.getMessage()));
+                    lacking++;
                 }
-                entries += found.entries();
-                found.missing().forEach((bookie, count) -> table.row(id, bookie, count, ""));
-                found.silent().forEach((bookie, why) -> table.row(id, bookie, "", why));
-                if (!found.whole()) {
-                    lacking.add(found.ledger());
-                }
+                progress.reach(i + 1);
             }
         }
-        if (!lacking.isEmpty()) {
+        if (lacking > 0) {
             table.print(System.out, output.json());
         }
+        if (marked > 0) {
+            warnIfNothingRepairs(access);
+        }
+        printSummary(ledgers.length, entries, lacking, marked);
+        return lacking == 0;
+    }
+
+    private static void addRows(Table table, CopyAudit.Copies found) {
+        long ledger = found.ledger().value();
+        found.missing().forEach((bookie, count) -> table.row(ledger, bookie, count, ""));
+        found.damaged().forEach((bookie, count) -> table.row(ledger, bookie, count, "has damaged copies"));
+        found.silent().forEach((bookie, problem) -> table.row(ledger, bookie, "", problem));
+    }
+
+    /** Tells the operator if requested repairs will wait. */
+    static void warnIfNothingRepairs(RepairAccess access) {
+        if (!status(access, 0).on()) {
+            System.err.println("repair is switched off; nothing is copied until 'daybook cluster repair --on'");
+        }
+    }
+
+    private void printSummary(int ledgers, long entries, int lacking, int marked) {
         Map<String, Object> summary = new LinkedHashMap<>();
-        summary.put("ledgers", ledgers.length);
+        summary.put("ledgers", ledgers);
         summary.put("sealedEntries", entries);
-        summary.put("ledgersThatLackCopies", lacking.size());
-        System.out.println(
-                output.json()
-                        ? JsonOutput.line(summary)
-                        : "%d ledgers with %d sealed entries; %d lack copies"
-                                .formatted(ledgers.length, entries, lacking.size()));
-        return lacking.isEmpty();
+        summary.put("ledgersThatLackCopies", lacking);
+        String text = "%d ledgers with %d sealed entries; %d lack copies".formatted(ledgers, entries, lacking);
+        if (repair) {
+            summary.put("ledgersMarked", marked);
+            text += "; %d are marked for repair".formatted(marked);
+        }
+        System.out.println(output.json() ? JsonOutput.line(summary) : text);
     }
 }

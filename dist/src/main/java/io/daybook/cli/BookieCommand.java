@@ -34,6 +34,7 @@ import picocli.CommandLine.Spec;
             BookieCommand.Start.class,
             BookieCommand.ListAll.class,
             InspectCommand.class,
+            ScrubCommand.class,
             SalvageCommand.class,
             OrderCommand.ReadOnly.class,
             OrderCommand.Collect.class,

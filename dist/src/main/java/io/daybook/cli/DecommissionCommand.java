@@ -12,30 +12,39 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code daybook bookie decommission}: the cluster forgets a bookie that nothing needs. */
 @Command(
         name = "decommission",
         description = {
             "Has the cluster forget a bookie that is stopped and empty, or was lost and repaired.",
-            "It does not start again with its old directories. While a ledger still needs the bookie, this is refused."
+            "The bookie cannot start again with its old directories. The command first reads one copy of every entry in the cluster. It exits with 6 if an entry has no readable copy, or if a ledger still needs the bookie."
         },
         footer = {"", "Example: daybook bookie decommission b1"})
 final class DecommissionCommand extends OnBookie {
     @Mixin
     private final DryRunOptions dryRun = new DryRunOptions();
 
+    @Option(names = "--no-verify", description = "do not read the entries of the cluster first")
+    private boolean noVerify;
+
     @Override
     int run(Connection connection) {
         BookieId bookie = bookie(connection);
         try (RepairAccess access = connection.repairs()) {
-            forget(access, bookie, dryRun);
+            forget(access, bookie, !noVerify, dryRun, output);
             return ExitCode.OK;
         }
     }
 
-    /** Has the cluster forget a bookie; fails the command if anything needs it still. */
-    static void forget(RepairAccess access, BookieId bookie, DryRunOptions dryRun) {
+    /**
+     * Has the cluster forget a bookie. Fails the command if a ledger still needs it.
+     *
+     * @param verify whether to check first that every entry in the cluster has a readable copy
+     */
+    static void forget(
+            RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
         Loop loop = access.home().loop();
         Versioned<Cookie> cookie = cookie(access, bookie);
         Drain.Left left = new Drain(access, bookie).step(true).join();
@@ -46,10 +55,10 @@ final class DecommissionCommand extends OnBookie {
                             .formatted(left.ledgers(), bookie, bookie));
         }
         if (!left.certain()) {
-            throw new CommandFailure(
-                    ExitCode.REFUSED,
-                    "the records of some ledgers cannot be read, and they may need bookie %s; 'daybook cluster audit --copies' names them"
-                            .formatted(bookie));
+            throw OtherCopies.unreadableMetadata(bookie);
+        }
+        if (verify) {
+            OtherCopies.proveAll(access, bookie, output);
         }
         cookie(access, bookie); // it may have been started meanwhile
         if (dryRun.proceed("forget bookie " + bookie)) {

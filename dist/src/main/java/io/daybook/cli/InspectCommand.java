@@ -14,6 +14,7 @@ import io.daybook.bookie.journal.JournalPosition;
 import io.daybook.bookie.journal.JournalSurvey;
 import io.daybook.bookie.journal.Replayed;
 import io.daybook.cli.EntryFiles.EntryFile;
+import io.daybook.ledger.LedgerId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Option;
 /** {@code daybook bookie inspect …}: what is in the files of a bookie that does not run. */
 @Command(
         name = "inspect",
-        description = "Looks at the files of a stopped bookie and changes nothing; exits 7 if something is wrong.",
+        description = "Checks the files of a stopped bookie without changing them; exits 7 if something is wrong.",
         subcommands = {
             InspectCommand.OfJournal.class,
             InspectCommand.OfEntryLogs.class,
@@ -156,10 +157,13 @@ final class InspectCommand extends Group {
             footer = {
                 "",
                 "STATE is WHOLE, DAMAGED, MISSING, or UNLISTED (left by a flush that did not end; the journal has its entries).",
+                "Damage is reported to the cluster, so that the bookie has it repaired at its next start.",
                 "",
                 "Example: daybook bookie inspect entrylog --config bookie.yaml --ledger 7"
             })
     static final class OfEntryLogs extends Base {
+        private final TreeSet<LedgerId> damagedLedgers = new TreeSet<>();
+
         @Override
         boolean inspect(StoppedBookie bookie) throws IOException {
             EntryFiles files = EntryFiles.of(bookie);
@@ -176,6 +180,9 @@ final class InspectCommand extends Group {
                 }
             }
             print(table);
+            if (!fine) {
+                DamageReport.send(bookie.config(), damagedLedgers);
+            }
             if (files.manifest().copies() < 2 && !files.all().isEmpty()) {
                 System.err.println(
                         files.manifest().copies() == 0
@@ -189,6 +196,7 @@ final class InspectCommand extends Group {
         private boolean check(EntryFiles files, EntryFile file, Table table) throws IOException {
             FileContents contents = files.contents(file);
             TreeSet<Long> ledgers = new TreeSet<>();
+            TreeSet<LedgerId> inDamagedBlocks = new TreeSet<>();
             long[] counts = new long[3]; // entries, blocks, damaged blocks
             AscendingRanges whole = new AscendingRanges();
             AscendingRanges damaged = new AscendingRanges();
@@ -197,6 +205,9 @@ final class InspectCommand extends Group {
                 counts[2] += block == null ? 1 : 0;
                 for (EntryRun run : runs) {
                     ledgers.add(run.ledgerId());
+                    if (block == null) {
+                        inDamagedBlocks.add(new LedgerId(run.ledgerId()));
+                    }
                     counts[0] += run.ids().count();
                     if (Objects.equals(ledger, run.ledgerId())) {
                         run.ids().forEach(block == null ? damaged::add : whole::add);
@@ -205,6 +216,9 @@ final class InspectCommand extends Group {
             });
             boolean unlisted = file.listing() == null && files.manifest().copies() > 0;
             boolean fine = unlisted || (contents.complete() && counts[2] == 0);
+            if (!fine) {
+                damagedLedgers.addAll(inDamagedBlocks);
+            }
             if (ledger != null) {
                 whole.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "WHOLE"));
                 damaged.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "DAMAGED"));

@@ -1,51 +1,87 @@
 package io.daybook.cli;
 
+import io.daybook.base.exec.Promise;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.repair.CopyAudit;
+import io.daybook.bookie.repair.CopyAudit.OnlyCopies;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
-import java.util.TreeSet;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
 
-/** Makes sure that a cluster can do without what one bookie has, before anybody does without it. */
+/** Verifies that other bookies have readable copies before a bookie's data is given up. */
 final class OtherCopies {
     private OtherCopies() {}
 
     /**
-     * Asks the other bookies for every entry that {@code bookie} should have. Fails the command, after a list of those that no other is known to have.
+     * Reads every entry of {@code bookie} from the other bookies. If some have no intact copy, prints them and fails the
+     * command.
      *
-     * @param otherwise what to do if they cannot be had back, as the end of a sentence
+     * @param otherwise what to do if the entries are permanently lost, as the end of a sentence
      */
     static void prove(RepairAccess access, BookieId bookie, OutputOptions output, String otherwise) {
         CopyAudit audit = new CopyAudit(access);
         CopyAudit.Named named = audit.naming(bookie).join();
-        Table lost = new Table("ledger", "firstEntry", "lastEntry", "reason");
-        TreeSet<LedgerId> ledgers = new TreeSet<>();
-        try (Progress progress =
-                new Progress("looking for copies", "ledgers", named.ledgers().size(), SystemClock.INSTANCE)) {
-            for (LedgerId ledger : named.ledgers()) {
-                for (CopyAudit.OnlyCopies only : audit.onlyOn(bookie, ledger).join()) {
-                    lost.row(ledger, only.first(), only.last() < 0 ? "" : only.last(), only.why());
-                    ledgers.add(ledger);
-                }
-                progress.step(1);
-            }
-        }
-        if (!ledgers.isEmpty()) {
-            lost.print(System.out, output.json());
+        int failed = search(named.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
+        if (failed > 0) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "%d ledgers may have entries that only bookie %s has; start the bookies that do not answer, close ledgers that are written to, and run this again, or, if the entries are lost for good, %s"
-                            .formatted(ledgers.size(), bookie, otherwise));
+                    "%d ledgers may have entries that only bookie %s has intact; start the bookies that do not answer, close open ledgers, and run this again, or, if the entries are permanently lost, %s"
+                            .formatted(failed, bookie, otherwise));
         }
         if (!named.certain()) {
-            throw new CommandFailure(
-                    ExitCode.REFUSED,
-                    "the records of some ledgers cannot be read, and they may need bookie %s; 'daybook cluster audit --copies' names them"
-                            .formatted(bookie));
+            throw unreadableMetadata(bookie);
         }
         System.err.printf(
-                "other bookies have every entry of the %d ledgers of bookie %s%n",
+                "other bookies have every entry of the %d ledgers of bookie %s, with correct checksums%n",
                 named.ledgers().size(), bookie);
+    }
+
+    /**
+     * Reads one copy of every sealed entry in the cluster. If some have no intact copy, prints them and fails the command.
+     * The metadata no longer says which ledgers were on {@code bookie}, but its disks may hold their last intact copy.
+     */
+    static void proveAll(RepairAccess access, BookieId bookie, OutputOptions output) {
+        List<LedgerId> ledgers = Arrays.stream(
+                        access.home().metadata().list(access.home().loop()).join())
+                .mapToObj(LedgerId::new)
+                .toList();
+        int failed = search(ledgers, new CopyAudit(access)::unreadable, output);
+        if (failed > 0) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "%d ledgers have entries without a readable copy, and the disks of bookie %s may still hold one; keep them, start the bookies that do not answer, and run this again, or give the entries up with --no-verify"
+                            .formatted(failed, bookie));
+        }
+    }
+
+    /** Returns the failure for a cluster in which it is unknown whether ledgers need {@code bookie}. */
+    static CommandFailure unreadableMetadata(BookieId bookie) {
+        return new CommandFailure(
+                ExitCode.REFUSED,
+                "the metadata of some ledgers cannot be read, and they may need bookie %s; 'daybook cluster audit --copies' names them"
+                        .formatted(bookie));
+    }
+
+    /** Prints the entries that {@code search} finds, and returns the number of ledgers that have any. */
+    private static int search(
+            List<LedgerId> ledgers, Function<LedgerId, Promise<List<OnlyCopies>>> search, OutputOptions output) {
+        Table table = new Table("ledger", "firstEntry", "lastEntry", "reason");
+        int failed = 0;
+        try (Progress progress = new Progress("verifying copies", "ledgers", ledgers.size(), SystemClock.INSTANCE)) {
+            for (int i = 0; i < ledgers.size(); i++) {
+                List<OnlyCopies> found = search.apply(ledgers.get(i)).join();
+                found.forEach(range ->
+                        table.row(range.ledger(), range.first(), range.last() < 0 ? "" : range.last(), range.why()));
+                failed += found.isEmpty() ? 0 : 1;
+                progress.reach(i + 1);
+            }
+        }
+        if (failed > 0) {
+            table.print(System.out, output.json());
+        }
+        return failed;
     }
 }

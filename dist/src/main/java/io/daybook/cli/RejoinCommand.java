@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
         name = "rejoin",
         description = {
             "Lets a stopped bookie that has lost some or all of its disks start again under its name, with empty directories in their place.",
-            "It first asks the other bookies for a copy of every entry that this one had. If one is missing, it prints where, changes nothing and exits 6. After the start the cluster copies the entries back."
+            "It first reads every entry that this bookie had from the other bookies, and verifies its checksum. If one has no intact copy, it prints where, changes nothing and exits 6. After the start the cluster copies the entries back."
         },
         footer = {"", "Example: daybook bookie rejoin b1 --config bookie.yaml"})
 final class RejoinCommand implements Callable<Integer> {

@@ -164,6 +164,7 @@ class BookieFilesTest {
         Ran found = inspect("entrylog");
         assertThat(found.code()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(found.text()).containsPattern("DAMAGED +300 +1 +\\d+ +1\n");
+        assertThat(found.err()).contains("the damage is reported to the cluster");
         Ran salvaged = run(List.of("bookie", "salvage", "--into", into.toString()));
         assertThat(salvaged.code()).as(salvaged.err()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(salvaged.lines().get(1)).matches(flushed + " +\\d+ +\\d+ +true");

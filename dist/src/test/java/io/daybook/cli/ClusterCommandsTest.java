@@ -108,6 +108,8 @@ class ClusterCommandsTest {
         String ledger = feed("a\nb\n", "ledger", "append").fine(0).text().strip();
 
         assertThat(run("cluster", "audit", "--copies").fine(0).text()).contains(" 0 lack copies");
+        run("cluster", "audit", "--repair").refused(ExitCode.USAGE, "--repair needs --copies");
+        run("bookie", "scrub", "unknown").refused(ExitCode.NOT_FOUND, "no bookie unknown");
         assertThat(run("cluster", "audit", "-o", "json").fine(0).text()).contains("\"ledgersToRepair\":0");
 
         run("cluster", "repair", "--off").fine(1);

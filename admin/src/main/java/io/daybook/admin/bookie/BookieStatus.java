@@ -122,6 +122,8 @@ final class BookieStatus implements Supplier<Map<String, Object>> {
         return object(
                 "auditor", meters.sum("daybook.repair.auditor") > 0,
                 "markedLedgers", meters.sum("daybook.repair.marked.ledgers"),
+                "downBookies", meters.sum("daybook.repair.down.bookies"),
+                "suspectLedgers", meters.sum("daybook.repair.suspect.ledgers"),
                 "repairedLedgers", meters.sum("daybook.repair.repaired.ledgers"),
                 "copiedEntries", meters.sum("daybook.repair.copied.entries"),
                 "failures", meters.sum("daybook.repair.failures"));

@@ -21,6 +21,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.BookieOrderStore;
 import io.daybook.ledger.metadata.BookieOrders;
+import io.daybook.ledger.metadata.CopyRisks;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.RepairMark;
@@ -325,28 +326,37 @@ final class StockApi implements HttpService, AutoCloseable {
                 RepairStatus.read(there.access().store(), there.access().store().cluster(), marksMax, there.loop()));
     }
 
+    private CompletableFuture<CopyRisks> risks() {
+        return cluster.ask(there -> CopyRisks.read(
+                there.access().store(),
+                there.access().store().cluster(),
+                there.access().registry(),
+                there.loop()));
+    }
+
     private CompletionStage<HttpResponse> clusterInfo() {
-        return json(members().thenCombine(repairs(0), (members, repairs) -> {
+        return json(risks().thenCompose(risks -> members().thenCombine(repairs(0), (members, repairs) -> {
             int writable = members.writable().size();
             int readOnly = members.readOnly().size();
+            int down = risks.of(CopyRisks.Kind.DOWN).size();
             return object(
                     "auditorElected",
                     repairs.auditor() != null,
                     "auditorId",
                     repairs.auditor() == null ? "" : repairs.auditor().value(),
                     "clusterUnderReplicated",
-                    repairs.marked() > 0,
+                    repairs.marked() > 0 || !risks.isEmpty(),
                     "ledgerReplicationEnabled",
                     repairs.on(),
                     "totalBookiesCount",
-                    writable + readOnly,
+                    writable + readOnly + down,
                     "writableBookiesCount",
                     writable,
                     "readonlyBookiesCount",
                     readOnly,
                     "unavailableBookiesCount",
-                    0);
-        }));
+                    down);
+        })));
     }
 
     private CompletionStage<HttpResponse> marked(QueryParams query) {

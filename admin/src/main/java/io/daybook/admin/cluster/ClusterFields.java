@@ -1,6 +1,7 @@
 package io.daybook.admin.cluster;
 
 import io.daybook.admin.cluster.BookieFacts.State;
+import io.daybook.ledger.metadata.CopyRisks;
 import io.daybook.ledger.metadata.RepairMark;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,6 +47,7 @@ final class ClusterFields {
         ClusterRecords records = state.records();
         if (records != null) {
             fields.put("ledgersToRepair", records.repairs().ledgers());
+            fields.put("bookiesAtRisk", risks(state, records).size());
             fields.put("operations", records.operations().size());
         }
         return fields;
@@ -93,6 +95,15 @@ final class ClusterFields {
             fields.put("auditor", repairs.auditor().value());
         }
         fields.put("ledgers", repairs.ledgers());
+        List<Object> risks = risks(state, records);
+        fields.put("risks", risks);
+        fields.put("hintedLedgers", records.risks().hintedLedgers());
+        fields.put(
+                "allCopies",
+                state.current()
+                        && repairs.ledgers() == 0
+                        && risks.isEmpty()
+                        && records.risks().hintedLedgers() == 0);
         fields.put("progress", progress.json());
         List<Object> marks = new ArrayList<>();
         for (RepairMark mark : repairs.marks()) {
@@ -105,6 +116,26 @@ final class ClusterFields {
             marks.add(one);
         }
         fields.put("marks", marks);
+        return fields;
+    }
+
+    /** The records can be seconds older than the state, so a bookie is listed if either says that it is down. */
+    private static List<Object> risks(ClusterState state, ClusterRecords records) {
+        List<Object> risks = new ArrayList<>();
+        state.bookies().stream()
+                .filter(bookie -> bookie.state() == State.DOWN)
+                .forEach(bookie -> risks.add(json(CopyRisks.Risk.down(bookie.id()))));
+        records.risks().bookies().stream()
+                .filter(risk -> risk.kind() != CopyRisks.Kind.DOWN || !state.isDown(risk.bookie()))
+                .forEach(risk -> risks.add(json(risk)));
+        return risks;
+    }
+
+    private static Map<String, Object> json(CopyRisks.Risk risk) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("bookie", risk.bookie().value());
+        fields.put("kind", risk.kind().name());
+        fields.put("problem", risk.problem());
         return fields;
     }
 

@@ -6,6 +6,7 @@ import io.daybook.admin.cluster.BookieReport.DiskRoom;
 import io.daybook.admin.cluster.Finding.Severity;
 import io.daybook.admin.cluster.SlowDisks.Measure;
 import io.daybook.admin.cluster.SlowDisks.Slow;
+import io.daybook.ledger.metadata.CopyRisks;
 import io.daybook.ledger.metadata.RepairMark;
 import io.daybook.ledger.metadata.RepairReason;
 import io.daybook.ledger.metadata.RestoreReport;
@@ -37,6 +38,7 @@ final class ClusterHealth {
         health.slowDisks();
         state.bookies().forEach(health::bookie);
         health.unseen();
+        health.suspects();
         health.repairs();
         health.findings.sort(Comparator.comparing(Finding::severity)); // keeps the order of equal ones
         return List.copyOf(health.findings);
@@ -243,6 +245,27 @@ final class ClusterHealth {
                     "Nothing is known here of the disks and load of %s."
                             .formatted(ids.size() == 1 ? "bookie " + ids.get(0) : ids.size() + " bookies"),
                     "They report on their own machines only. To see them here, open their admin ports with bookie.admin.bind.");
+        }
+    }
+
+    /** Bookies that are down have findings of their own. */
+    private void suspects() {
+        ClusterRecords records = state.records();
+        if (records == null) {
+            return;
+        }
+        for (CopyRisks.Risk risk : records.risks().bookies()) {
+            if (risk.kind() != CopyRisks.Kind.DOWN) {
+                findings.add(new Finding(
+                        Severity.WARNING,
+                        "suspect",
+                        risk.bookie().value(),
+                        "",
+                        "Bookie %s %s.".formatted(risk.bookie(), risk.problem()),
+                        "It gets the entries back from other bookies. To see what the repair waits for:",
+                        "daybook cluster audit",
+                        0));
+            }
         }
     }
 

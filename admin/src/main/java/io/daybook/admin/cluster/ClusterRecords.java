@@ -8,6 +8,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.BookieAddresses;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.CopyRisks;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param known all bookies that joined and were not decommissioned
  * @param lastAddresses where those that are down listened last
  * @param repairs what is done about lost copies
+ * @param risks why copies may be missing although no ledger is marked
  * @param operations what bookies were told and still do
  * @param restoreReports what bookies store beyond restored metadata; null unless garbage collection is stopped for that
  */
@@ -29,6 +31,7 @@ record ClusterRecords(
         List<BookieId> known,
         SortedMap<BookieId, HostPort> lastAddresses,
         Repairs repairs,
+        CopyRisks risks,
         List<BookieOperation> operations,
         @Nullable List<Versioned<RestoreReport>> restoreReports) {
 
@@ -36,12 +39,13 @@ record ClusterRecords(
     static Promise<ClusterRecords> read(MetaStore store, ClusterLayout cluster, BookieRegistry registry, Loop loop) {
         return registry.all(loop)
                 .thenCompose(known -> addresses(known, store, cluster, registry, loop)
-                        .thenCompose(last -> Repairs.read(store, cluster, loop)
-                                .thenCompose(repairs -> BookieOperation.read(store, cluster, loop)
-                                        .thenCombine(
-                                                new RestoreReports(store, cluster).list(loop),
-                                                (told, reports) ->
-                                                        new ClusterRecords(known, last, repairs, told, reports)))));
+                        .thenCompose(last -> CopyRisks.read(store, cluster, registry, loop)
+                                .thenCompose(risks -> Repairs.read(store, cluster, loop)
+                                        .thenCompose(repairs -> BookieOperation.read(store, cluster, loop)
+                                                .thenCombine(
+                                                        new RestoreReports(store, cluster).list(loop),
+                                                        (operations, reports) -> new ClusterRecords(
+                                                                known, last, repairs, risks, operations, reports))))));
     }
 
     private static Promise<SortedMap<BookieId, HostPort>> addresses(

@@ -1,5 +1,6 @@
 package io.daybook.admin.cluster;
 
+import io.daybook.ledger.BookieId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,10 @@ record ClusterState(
 
     ClusterState {
         bookies = List.copyOf(bookies);
+    }
+
+    boolean isDown(BookieId id) {
+        return bookies.stream().anyMatch(bookie -> bookie.id().equals(id) && bookie.state() == BookieFacts.State.DOWN);
     }
 
     long count(BookieFacts.State state) {

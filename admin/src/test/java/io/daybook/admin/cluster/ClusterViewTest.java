@@ -177,6 +177,38 @@ final class ClusterViewTest {
         assertThat(state.records().operations()).hasSize(1);
     }
 
+    @Test
+    void doesNotClaimAllCopiesWhileABookieIsDown() {
+        bookie("b1", true);
+        reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
+        assertThat(repair(state())).containsEntry("allCopies", true);
+
+        bookie("b2", false);
+        world.runFor(Duration.ofSeconds(5));
+
+        assertThat(repair(state()))
+                .containsEntry("ledgers", 0)
+                .containsEntry("allCopies", false)
+                .containsEntry("risks", List.of(Map.of("bookie", "b2", "kind", "DOWN", "problem", "is down")));
+    }
+
+    @Test
+    void warnsOfABookieThatHasLostDataBeforeAnyLedgerIsMarked() {
+        bookie("b1", false);
+        BookieServiceInfo wiped = BookieServiceInfo.of(
+                new HostPort("b1", 3181), new TreeMap<>(Map.of(BookieServiceInfo.INCARNATION, "2")));
+        world.await(new BookieRegistry(server.metaStore(), cluster).register(new BookieId("b1"), wiped, false, loop));
+
+        ClusterState state = state();
+
+        assertThat(repair(state)).containsEntry("allCopies", false);
+        assertThat(ClusterHealth.of(state)).anyMatch(each -> each.sentence().equals("Bookie b1 has lost data."));
+    }
+
+    private static Map<String, Object> repair(ClusterState state) {
+        return ClusterFields.repair(state, new Countdown());
+    }
+
     private ClusterState state() {
         CompletableFuture<ClusterState> state = new CompletableFuture<>();
         loop.execute(() -> view.state().thenAccept(state::complete));

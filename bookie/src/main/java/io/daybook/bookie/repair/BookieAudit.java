@@ -198,7 +198,7 @@ final class BookieAudit {
                             loop.clock().millis(),
                             loop);
                 })
-                .thenRun(() -> LOG.warn("bookie {} has lost data: {} ledgers are marked for repair", bookie, count[0]));
+                .thenRun(() -> LOG.info("bookie {} has lost data: {} ledgers are marked for repair", bookie, count[0]));
     }
 
     private Promise<Void> markLost(BookieId bookie, boolean first) {

@@ -13,6 +13,7 @@ import io.daybook.ledger.metadata.RepairReason;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Finds missing copies that no process has reported, as when a writer closes a ledger and exits while a bookie is slow.
@@ -111,7 +112,9 @@ final class CopyPatrol {
                 inconclusive.add(ledger.value());
                 return loop.completed(null);
             }
-            LOG.warn("ledger={} lacks copies on bookies {} and is marked for repair", ledger, copies.incomplete());
+            // A suspect bookie has already logged its loss.
+            LOG.atLevel(copies.missing().isEmpty() ? Level.INFO : Level.WARN)
+                    .log("ledger={} lacks copies on bookies {} and is marked for repair", ledger, copies.incomplete());
             return marks.add(
                     ledger,
                     copies.incomplete(),

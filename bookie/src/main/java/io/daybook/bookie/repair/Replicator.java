@@ -245,7 +245,8 @@ final class Replicator {
         long nanos = before == null || before.open() != null
                 ? PAUSE_NANOS_MIN
                 : Math.min(PAUSE_NANOS_MAX, before.nanos() * 2);
-        if (nanos == PAUSE_NANOS_MIN && !closed && reasons.isNew(why)) {
+        // Many obstacles are gone at the second attempt, such as a bookie that was restarting.
+        if (nanos == 2 * PAUSE_NANOS_MIN && !closed && reasons.isNew(why)) {
             LOG.warn("ledger={} cannot be repaired now: {} ('daybook cluster audit' names all that wait)", ledger, why);
         }
         pause(ledger, nanos, null);

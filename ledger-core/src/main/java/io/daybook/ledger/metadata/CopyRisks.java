@@ -37,7 +37,12 @@ public record CopyRisks(List<Risk> bookies, int hintedLedgers) {
      *
      * @param problem the end of a sentence that starts with the bookie
      */
-    public record Risk(BookieId bookie, Kind kind, String problem) {}
+    public record Risk(BookieId bookie, Kind kind, String problem) {
+        /** Returns the risk of a bookie that is not registered. */
+        public static Risk down(BookieId bookie) {
+            return new Risk(bookie, Kind.DOWN, "is down");
+        }
+    }
 
     public CopyRisks {
         bookies = bookies.stream().sorted(Comparator.comparing(Risk::bookie)).toList();
@@ -76,7 +81,7 @@ public record CopyRisks(List<Risk> bookies, int hintedLedgers) {
             List<Risk> risks = new ArrayList<>();
             known.stream()
                     .filter(bookie -> members.find(bookie) == null)
-                    .forEach(bookie -> risks.add(new Risk(bookie, Kind.DOWN, "is down")));
+                    .forEach(bookie -> risks.add(Risk.down(bookie)));
             List<RegisteredBookie> up = new ArrayList<>(members.writable().values());
             up.addAll(members.readOnly().values());
             return Async.forEach(
