@@ -56,3 +56,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has refused appends for 10 minutes: its disk is slower than the writers"
           action: Add bookies, or slow the writers down.
+
+      - alert: DaybookClockSkew
+        expr: abs(daybook_clock_skew_seconds) > 2
+        for: 5m
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from ZooKeeper's by {{ $value }} seconds, which can delay retention
+          action: Check the time synchronization of that machine, or of ZooKeeper's leader if all instances report skew.

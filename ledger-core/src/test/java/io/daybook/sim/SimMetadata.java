@@ -22,6 +22,7 @@ public final class SimMetadata {
     private final Map<Long, SimMetaStore> sessions = new LinkedHashMap<>();
     private final List<Runnable> outageWatchers = new ArrayList<>();
     private Duration sessionTimeout = Duration.ofSeconds(10);
+    private long clockOffsetMillis;
     private long change;
     private long nextSession = 1_000;
     private boolean outage;
@@ -130,6 +131,15 @@ public final class SimMetadata {
             }
             collect(child, nodes);
         }
+    }
+
+    /** Moves the clock that dates new nodes. */
+    public void stepClock(Duration by) {
+        clockOffsetMillis += by.toMillis();
+    }
+
+    private long millis() {
+        return SimClock.EPOCH_MILLIS + clockOffsetMillis + world.now() / 1_000_000;
     }
 
     /** The reply to the next write is lost, after it was applied or instead. */
@@ -347,7 +357,7 @@ public final class SimMetadata {
         }
         long owner = mode == Mode.PERSISTENT ? 0 : session;
         touched.add(node);
-        node.become(change, new Node(data.clone(), 0, 0, world.now() / 1_000_000, owner));
+        node.become(change, new Node(data.clone(), 0, 0, millis(), owner));
         childrenChanged(parent, parentNow, touched);
         return node.path();
     }

@@ -25,6 +25,7 @@ import io.daybook.bookie.disk.FileDisk;
 import io.daybook.bookie.index.EntryIndex;
 import io.daybook.bookie.repair.AutoRecovery;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
 import io.daybook.ledger.transport.Buffers;
@@ -65,6 +66,7 @@ public final class BookieProcess {
 
     private @Nullable MetaStore metaStore; // control loop
     private @Nullable AutoRecovery recovery; // control loop
+    private @Nullable ClusterClock clusterClock; // control loop
     private volatile @Nullable BookieServer server; // set once started
     private volatile boolean stopping;
 
@@ -168,6 +170,8 @@ public final class BookieProcess {
                                 } else {
                                     server = served;
                                     recovery = repairs(config, served, opened);
+                                    clusterClock = ClusterClock.startVoter(
+                                            served.metadata(), config.metadata().root(), served.id(), control, metrics);
                                     started.complete(this);
                                 }
                             });
@@ -285,6 +289,9 @@ public final class BookieProcess {
         control.execute(() -> {
             if (recovery != null) {
                 recovery.close();
+            }
+            if (clusterClock != null) {
+                clusterClock.close();
             }
             Futures.whenDone(
                     inOrder ? running().stop() : running().crash(),

@@ -1,0 +1,48 @@
+package io.daybook.base.time;
+
+import java.time.Duration;
+
+/**
+ * A wall clock that is checked against other clocks, so that one wrong clock does no harm. Safe from any thread.
+ *
+ * <p>{@link #millis} is the best estimate, for timestamps. To decide that a period has elapsed, store its start from
+ * {@link #latestMillis} and compare its end with {@link #earliestMillis}.
+ */
+public interface CheckedClock extends Clock {
+    /** Clocks that differ by no more than this agree. */
+    Duration TOLERANCE = Duration.ofSeconds(2);
+
+    /** Returns a time that has passed even if one clock is ahead. */
+    long earliestMillis();
+
+    /** Returns a time that is not in the past even if one clock is behind. */
+    long latestMillis();
+
+    /** Returns {@code clock} if it is checked, or else a view that trusts it. */
+    static CheckedClock of(Clock clock) {
+        if (clock instanceof CheckedClock checked) {
+            return checked;
+        }
+        return new CheckedClock() {
+            @Override
+            public long nanos() {
+                return clock.nanos();
+            }
+
+            @Override
+            public long millis() {
+                return clock.millis();
+            }
+
+            @Override
+            public long earliestMillis() {
+                return clock.millis();
+            }
+
+            @Override
+            public long latestMillis() {
+                return clock.millis();
+            }
+        };
+    }
+}

@@ -1,0 +1,319 @@
+package io.daybook.ledger.metadata;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Gauge;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.seam.MetaStore.Node;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Clock;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The local wall clock, checked every minute against the clock of the metadata store. The store's time is the creation
+ * time of an ephemeral node. Between checks the monotonic clock carries the result forward, so a step of the local
+ * clock has no effect on {@link #millis}.
+ *
+ * <p>If the two clocks disagree, a vote decides which is right. The voters are the bookies, which publish their times,
+ * and the previous result. After a tie, {@link #millis} follows the earlier clock, because timestamps never decrease
+ * and one from the future would hold up all later ones.
+ *
+ * <p>Thread safety: all methods may be called from any thread.
+ */
+public final class ClusterClock implements CheckedClock, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
+    private static final Duration INTERVAL = Duration.ofMinutes(1);
+    private static final long TOLERANCE_MILLIS = TOLERANCE.toMillis();
+    private static final String VOTER_PREFIX = "bookie-";
+    private static final int VOTERS_MAX = 9;
+
+    /**
+     * The result of a check. All times are as of {@code nanos}.
+     *
+     * @param storeMillis a lower bound of the store's time
+     * @param confirmed whether a second clock supports {@code bestMillis}
+     */
+    private record Estimate(
+            long nanos, long localMillis, long storeMillis, long bestMillis, long latestMillis, boolean confirmed) {
+        long elapsedMillis(Clock clock) {
+            return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - nanos);
+        }
+    }
+
+    /** Both clocks at {@code nanos}. The store's time is only known to within the duration of the request. */
+    private record Sample(long nanos, long localMillis, long storeMillisMin, long storeMillisMax) {
+        /** Positive if the local clock is ahead. */
+        long skewMillis() {
+            return localMillis - Math.max(storeMillisMin, Math.min(storeMillisMax, localMillis));
+        }
+    }
+
+    private final MetaStore store;
+    private final String directory;
+    private final @Nullable BookieId voter;
+    private final Loop loop;
+    private final Clock local;
+    private final Gauge skewSeconds;
+    private final PeriodicTask checks;
+
+    private volatile @Nullable Estimate estimate;
+    private volatile @Nullable Estimate stale;
+    private boolean skewed;
+
+    private ClusterClock(
+            MetaStore store,
+            String root,
+            String role,
+            @Nullable BookieId voter,
+            Clock local,
+            Loop loop,
+            Metrics metrics) {
+        this.store = store;
+        this.directory =
+                (store instanceof SameClusterStore same ? same.cluster().ownRoot() : root) + "/clocks";
+        this.voter = voter;
+        this.loop = loop;
+        this.local = local;
+        this.skewSeconds = metrics.gauge("daybook.clock.skew.seconds", "role", role);
+        this.checks =
+                new PeriodicTask(loop, "comparison with the clock of the metadata store", INTERVAL, this::runCheck);
+    }
+
+    /**
+     * Creates a clock that follows {@code local} until it is {@link #ready}.
+     *
+     * @param root the parent of the clock nodes if {@code store} is not a {@link SameClusterStore}
+     * @param role tags the skew metric
+     */
+    public static ClusterClock create(
+            MetaStore store, String root, String role, Clock local, Loop loop, Metrics metrics) {
+        return new ClusterClock(store, root, role, null, local, loop, metrics);
+    }
+
+    /** Starts the clock of a bookie, which also publishes its time as a vote. {@code root} is as in {@link #create}. */
+    public static ClusterClock startVoter(MetaStore store, String root, BookieId bookie, Loop loop, Metrics metrics) {
+        ClusterClock clock = new ClusterClock(store, root, "bookie", bookie, loop.clock(), loop, metrics);
+        clock.checks.start(Duration.ZERO);
+        return clock;
+    }
+
+    /** Starts the checks, and completes once one has succeeded. Fails with {@link MetaException}. */
+    public Promise<Void> ready() {
+        return estimate == null ? checks.runNow() : loop.completed(null);
+    }
+
+    @Override
+    public long nanos() {
+        return local.nanos();
+    }
+
+    @Override
+    public long millis() {
+        Estimate last = estimate;
+        long now = local.millis();
+        if (last == null) {
+            return now;
+        }
+        checkIfStepped(last, now);
+        long expected = last.bestMillis() + last.elapsedMillis(local);
+        return Math.abs(now - expected) <= TOLERANCE_MILLIS ? now : expected;
+    }
+
+    @Override
+    public long earliestMillis() {
+        Estimate last = estimate;
+        return last == null ? 0 : Math.min(local.millis(), last.storeMillis() + last.elapsedMillis(local));
+    }
+
+    @Override
+    public long latestMillis() {
+        Estimate last = estimate;
+        long now = local.millis();
+        if (last == null) {
+            return now;
+        }
+        long latest = Math.max(millis(), last.latestMillis() + last.elapsedMillis(local));
+        return checkIfStepped(last, now) ? Math.max(latest, now) : latest;
+    }
+
+    /** Returns the time of the unchecked local clock. */
+    public long localMillis() {
+        return local.millis();
+    }
+
+    /**
+     * Returns whether the local clock has stepped since {@code last}, and then requests one early check. A step can be
+     * right: the monotonic clock stands still while a machine is suspended.
+     */
+    private boolean checkIfStepped(Estimate last, long nowMillis) {
+        boolean stepped = Math.abs(nowMillis - last.localMillis() - last.elapsedMillis(local)) > TOLERANCE_MILLIS;
+        if (stepped && !last.equals(stale)) {
+            stale = last;
+            checks.trigger();
+        }
+        return stepped;
+    }
+
+    /** Completes with the creation time of a ledger by the store's clock, or with null if that is unknown. */
+    public Promise<@Nullable Long> ledgerCreatedMillis(LedgerId ledger, Loop caller) {
+        if (!(store instanceof SameClusterStore same)) {
+            return Steps.absent(caller);
+        }
+        return store.getLinearizable(
+                        same.cluster().root() + same.cluster().tree().path(ledger), caller)
+                .<@Nullable Long>thenApply(node -> node == null ? null : node.createdMillis());
+    }
+
+    /** Stops checking. The clock can still be read. */
+    @Override
+    public void close() {
+        checks.close();
+        checks.stopped().thenRun(() -> skewSeconds.set(0));
+    }
+
+    private Promise<Void> runCheck() {
+        return sample().thenCompose(sample -> {
+            if (Math.abs(sample.skewMillis()) > TOLERANCE_MILLIS) {
+                return readVotes(sample).thenAccept(votes -> onDisagreement(sample, votes));
+            }
+            onAgreement(sample);
+            return loop.completed(null);
+        });
+    }
+
+    private void onAgreement(Sample sample) {
+        long latest = Math.max(sample.localMillis(), sample.storeMillisMin());
+        estimate = new Estimate(
+                sample.nanos(), sample.localMillis(), sample.storeMillisMin(), sample.localMillis(), latest, true);
+        skewSeconds.set(sample.skewMillis() / 1_000);
+        if (skewed) {
+            skewed = false;
+            LOG.info("the clock of this machine agrees with the clock of the metadata store again");
+        }
+    }
+
+    private void onDisagreement(Sample sample, List<Long> votes) {
+        long own = sample.localMillis();
+        long theirs = sample.storeMillisMin();
+        long lead = votes.stream()
+                .mapToLong(vote -> Long.signum(Math.abs(vote - theirs) - Math.abs(vote - own)))
+                .sum();
+        long best = lead == 0 ? Math.min(own, theirs) : lead > 0 ? own : theirs;
+        long latest = lead == 0 ? Math.max(own, sample.storeMillisMax()) : lead > 0 ? own : sample.storeMillisMax();
+        estimate = new Estimate(sample.nanos(), own, theirs, best, latest, lead != 0);
+        skewSeconds.set(sample.skewMillis() / 1_000);
+        if (!skewed) {
+            skewed = true;
+            LOG.warn(
+                    "clock skew: this machine is {} {} the metadata store; timestamps follow the clock of {}, and"
+                            + " nothing expires before both clocks allow it; synchronize the clocks",
+                    Durations.format(Duration.ofSeconds(Math.abs(sample.skewMillis()) / 1_000)),
+                    own > theirs ? "ahead of" : "behind",
+                    best == own ? "this machine" : "the metadata store");
+        }
+    }
+
+    // ---- reading the other clocks
+
+    private Promise<Sample> sample() {
+        long sentNanos = local.nanos();
+        return createNode()
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == Kind.NO_NODE
+                                ? store.ensure(directory, loop).thenCompose(done -> createNode())
+                                : loop.failed(failure))
+                .thenCompose(path -> {
+                    long nanos = local.nanos();
+                    long millis = local.millis();
+                    long requestMillis = TimeUnit.NANOSECONDS.toMillis(nanos - sentNanos) + 1;
+                    return creationTime(path)
+                            .whenComplete((created, failure) -> deleteProbe(path))
+                            .thenApply(created -> new Sample(nanos, millis, created, created + requestMillis));
+                });
+    }
+
+    private Promise<String> createNode() {
+        if (voter == null) {
+            return store.create(directory + "/probe-", new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop);
+        }
+        String path = directory + "/" + VOTER_PREFIX + voter.value();
+        return store.delete(path, MetaStore.ANY_VERSION, loop)
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == Kind.NO_NODE ? loop.completed(null) : loop.failed(failure))
+                .thenCompose(done -> store.create(
+                        path,
+                        ByteBuffer.allocate(Long.BYTES).putLong(local.millis()).array(),
+                        Mode.EPHEMERAL,
+                        loop));
+    }
+
+    /** A stale read could return a voter's previous node, or no node at all. */
+    private Promise<Long> creationTime(String path) {
+        Promise<@Nullable Node> read = voter == null ? store.get(path, loop) : Steps.absent(loop);
+        return read.thenCompose(node -> node == null ? store.getLinearizable(path, loop) : read)
+                .thenApply(node -> {
+                    if (node == null) {
+                        throw new MetaException(Kind.UNAVAILABLE, "node %s expired with its session".formatted(path));
+                    }
+                    return node.createdMillis();
+                });
+    }
+
+    private void deleteProbe(String path) {
+        if (voter == null) {
+            store.delete(path, MetaStore.ANY_VERSION, loop)
+                    .onComplete(
+                            done -> {}, failure -> LOG.debug("node {} will expire with its session", path, failure));
+        }
+    }
+
+    /** Completes with the voters' times as of {@code sample}. */
+    private Promise<List<Long>> readVotes(Sample sample) {
+        List<Long> votes = new ArrayList<>();
+        Estimate last = estimate;
+        if (last != null && last.confirmed()) {
+            votes.add(last.bestMillis() + TimeUnit.NANOSECONDS.toMillis(sample.nanos() - last.nanos()));
+        }
+        return store.children(directory, loop)
+                .thenApply(names -> names == null
+                        ? List.<String>of()
+                        : names.stream()
+                                .filter(name -> name.startsWith(VOTER_PREFIX))
+                                .filter(name -> voter == null || !name.equals(VOTER_PREFIX + voter.value()))
+                                .limit(VOTERS_MAX)
+                                .toList())
+                .thenCompose(names -> Async.forEach(
+                        loop,
+                        names,
+                        VOTERS_MAX,
+                        name -> store.get(directory + "/" + name, loop).thenAccept(node -> {
+                            if (node != null && node.data().length == Long.BYTES) {
+                                votes.add(ByteBuffer.wrap(node.data()).getLong() + ageMillis(node, sample));
+                            }
+                        })))
+                .thenApply(done -> votes);
+    }
+
+    /** A vote is renewed at every check, so a larger or negative age means that the store's clock has stepped. */
+    private static long ageMillis(Node vote, Sample sample) {
+        return Math.max(0, Math.min(INTERVAL.toMillis(), sample.storeMillisMin() - vote.createdMillis()));
+    }
+}
