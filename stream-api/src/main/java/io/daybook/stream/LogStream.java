@@ -1,6 +1,8 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
@@ -72,14 +74,28 @@ public interface LogStream {
         return unsupported("be renamed");
     }
 
-    /** Changes the configuration of this stream. Writers that are opened later use the new one. */
+    /** Changes the configuration of this stream. Retention and segment limits also apply to an open writer; other settings apply to writers that are opened later. */
     default CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
         return unsupported("be configured");
     }
 
-    /** Deletes the records before a position. Fails with OffsetBeyondTail if the position is after the tail. */
+    /**
+     * Deletes the records before a position. Fails with OffsetBeyondTail if the position is after the tail, and with
+     * Invalid if it is a time and the local clock is ahead of the cluster's.
+     */
     default CompletableFuture<StreamInfo> truncate(StartPosition before) {
         return unsupported("be truncated");
+    }
+
+    /**
+     * Finds the offset to which a truncation by time may move the head, on behalf of the client of a proxy.
+     *
+     * @param callerMillis the current time on the client's clock, if known; fails with Invalid if that clock is ahead
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
+        return unsupported("serve a proxy");
     }
 
     /** Takes ownership of this stream and seals it permanently. Fails as {@link #openWriter} does. */

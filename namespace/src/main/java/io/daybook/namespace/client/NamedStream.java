@@ -89,6 +89,11 @@ record NamedStream(StoredNamespace namespace, String name, StreamId id, Optional
     }
 
     @Override
+    public CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
+        return namespace.truncationOffset(id, beforeMillis, callerMillis);
+    }
+
+    @Override
     public CompletableFuture<StreamInfo> seal(WriterOptions options) {
         return namespace.seal(id, options);
     }

@@ -16,6 +16,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.transport.Buffers;
@@ -29,6 +30,7 @@ import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.OrphanAudit;
+import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.namespace.retention.StreamUpkeep;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -255,16 +257,17 @@ public final class Namespaces {
         StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
         Instances instances = new Instances(store, layout, entropy, loop, config.address(), config.adminAddress());
         StreamDirectory directory = new StreamDirectory(store, layout, records, entropy, loop);
+        ClusterClock checked = ClusterClock.create(store, layout.root(), "writer", clock, loop, ledgers.metrics());
         StreamWriters writers =
-                new StreamWriters(records, ledgers, instances, config.writer(), loops, entropy, clock, allocator);
+                new StreamWriters(records, ledgers, instances, config.writer(), loops, entropy, checked, allocator);
         StreamReaders readers = new StreamReaders(records, ledgers, config.reader(), loops, writers::committedTail);
         StoredNamespace namespace = new StoredNamespace(
                 instances,
                 directory,
                 new NameListing(store, layout, loop),
-                records,
                 new CursorNodes(store, layout),
-                config.writer(),
+                new RecordDeletion(store, layout, records, config.writer().upkeep(), checked, loop),
+                checked,
                 writers,
                 readers,
                 ledgers,

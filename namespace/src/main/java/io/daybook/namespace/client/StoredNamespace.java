@@ -1,22 +1,26 @@
 package io.daybook.namespace.client;
 
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NameListing;
 import io.daybook.namespace.metadata.StreamDirectory;
-import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.ownership.Instances;
+import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
@@ -31,18 +35,15 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
-import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
-import io.daybook.stream.metadata.StreamRecords;
-import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.reader.TailQuery.Tail;
 import io.daybook.stream.writer.SegmentLedgers;
 import io.daybook.stream.writer.StreamWriters;
-import io.daybook.stream.writer.WriterConfig;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -68,14 +69,17 @@ final class StoredNamespace implements Namespace {
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(20);
     private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(3);
     private static final Duration FENCE_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration CLOCK_TIMEOUT = Duration.ofSeconds(30);
+    private static final Backoff CLOCK_BACKOFF = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
     private static final long PAUSE_NANOS = 200_000_000;
 
     private final Instances instances;
     private final StreamDirectory directory;
     private final NameListing names;
-    private final StreamNodes records;
+
     private final CursorNodes cursors;
-    private final WriterConfig settings;
+    private final RecordDeletion deletion;
+    private final ClusterClock clock;
     private final StreamWriters writers;
     private final StreamReaders readers;
     private final LedgerClient ledgers;
@@ -93,9 +97,9 @@ final class StoredNamespace implements Namespace {
             Instances instances,
             StreamDirectory directory,
             NameListing names,
-            StreamNodes records,
             CursorNodes cursors,
-            WriterConfig settings,
+            RecordDeletion deletion,
+            ClusterClock clock,
             StreamWriters writers,
             StreamReaders readers,
             LedgerClient ledgers,
@@ -104,14 +108,14 @@ final class StoredNamespace implements Namespace {
         this.instances = instances;
         this.directory = directory;
         this.names = names;
-        this.records = records;
         this.cursors = cursors;
-        this.settings = settings;
+        this.deletion = deletion;
+        this.clock = clock;
         this.writers = writers;
         this.readers = readers;
         this.ledgers = ledgers;
         this.loop = loop;
-        List<Runnable> parts = new ArrayList<>(List.of(this::closeHandles, this::leave));
+        List<Runnable> parts = new ArrayList<>(List.of(this::closeHandles, clock::close, this::leave));
         parts.addAll(closeAfter);
         this.closing = new Closing("a namespace", parts);
     }
@@ -270,10 +274,6 @@ final class StoredNamespace implements Namespace {
         return named(name, parsed -> found(parsed).thenCompose(id -> operation.apply(new NamedStream(this, name, id))));
     }
 
-    private Deadline deadline() {
-        return Deadline.after(loop.clock(), FENCE_PATIENCE);
-    }
-
     /** What {@code start} means now; a cursor is looked up. */
     private CompletableFuture<Long> offset(StreamId id, StartPosition start) {
         String cursor = start.cursor();
@@ -383,13 +383,26 @@ final class StoredNamespace implements Namespace {
     CompletableFuture<StreamInfo> truncate(StreamId id, StartPosition before) {
         check(before);
         return onLoop(
-                () -> loop.<Long>adopt(offset(id, before)
-                                .thenCompose(offset -> readers.resolve(id, StartPosition.offset(offset))))
-                        .thenCompose(offset -> change(
-                                id,
-                                settings.upkeep().truncate(offset, loop.clock().millis())))
+                () -> checkClock()
+                        .thenCompose(ready -> before.kind() == StartPosition.Kind.TIME
+                                ? truncationOffset(id, before.value(), OptionalLong.of(clock.localMillis()))
+                                : offset(id, before)
+                                        .thenCompose(offset -> readers.resolve(id, StartPosition.offset(offset))))
+                        .thenCompose(offset -> deletion.truncate(id, offset))
                         .thenCompose(truncated -> describe(id)),
                 info -> {});
+    }
+
+    CompletableFuture<Long> truncationOffset(StreamId id, long beforeMillis, OptionalLong callerMillis) {
+        long calledNanos = clock.nanos();
+        return onLoop(
+                () -> checkClock().thenCompose(ready -> {
+                    long calledMillis = clock.millis() - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - calledNanos);
+                    long aheadMillis = callerMillis.orElse(calledMillis) - calledMillis;
+                    return readers.resolve(id, StartPosition.time(Instant.ofEpochMilli(beforeMillis)))
+                            .thenCompose(offset -> deletion.checkTime(id, beforeMillis, offset, aheadMillis));
+                }),
+                offset -> {});
     }
 
     CompletableFuture<StreamInfo> seal(StreamId id, WriterOptions options) {
@@ -401,10 +414,8 @@ final class StoredNamespace implements Namespace {
 
     CompletableFuture<StreamInfo> forceClose(StreamId id, long sequence) {
         return onLoop(
-                () -> change(
-                                id,
-                                UpkeepMutations.forceClose(
-                                        sequence, loop.clock().millis()))
+                () -> checkClock()
+                        .thenCompose(ready -> deletion.forceClose(id, sequence))
                         .thenCompose(closed -> describe(id)),
                 info -> {});
     }
@@ -433,8 +444,21 @@ final class StoredNamespace implements Namespace {
 
     // ---- private parts
 
-    private Promise<StreamMetadata> change(StreamId id, Mutation mutation) {
-        return new StreamRecords(records, id, loop).change(mutation, deadline(), () -> true);
+    /** Completes once the clock has been checked. A process that only reads never starts the checks. */
+    private Promise<Void> checkClock() {
+        return Retry.until(
+                        loop,
+                        Deadline.after(clock, CLOCK_TIMEOUT),
+                        CLOCK_BACKOFF,
+                        MetaException.class::isInstance,
+                        clock::ready)
+                .recoverWith(
+                        MetaException.class,
+                        failure -> loop.failed(new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED,
+                                "cannot read the clock of the metadata store: " + failure.getMessage(),
+                                failure)))
+                .recoverWith(RejectedExecutionException.class, stopped -> loop.failed(closed(Outcome.NOT_APPLIED)));
     }
 
     private static void check(WriterOptions options) {
@@ -456,7 +480,7 @@ final class StoredNamespace implements Namespace {
     }
 
     private CompletableFuture<StreamWriter> writer(StreamId id, WriterOptions options) {
-        return writers.open(id, options).thenApply(writer -> {
+        return checkClock().thenCompose(ready -> writers.open(id, options)).thenApply(writer -> {
             instances.opened(writer);
             openWriters.add(writer);
             writer.closed().whenComplete((done, failure) -> openWriters.remove(writer));

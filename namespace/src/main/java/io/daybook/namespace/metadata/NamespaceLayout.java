@@ -98,6 +98,11 @@ public record NamespaceLayout(String root) {
         return root + "/leader";
     }
 
+    /** The children of this node are the ids of truncated streams whose space has not been freed yet. */
+    public String truncated() {
+        return root + "/truncated";
+    }
+
     public String trashFolder() {
         return root + "/trash";
     }

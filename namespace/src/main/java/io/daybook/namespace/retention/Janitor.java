@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * owns it, purges deleted streams, and deletes orphaned ledgers if an audit is due. A failure for one stream is logged
  * and does not affect the others; the next round tries again.
  *
+ * <p>A round over many streams takes minutes. Truncated streams, and those whose writer seems dead, are therefore also
+ * maintained by a second, frequent task.
+ *
  * <p>Several processes may run a janitor. Only the one that holds the ephemeral leader node starts rounds. This merely
  * avoids duplicate work: concurrent rounds are safe.
  *
@@ -35,6 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Janitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
+    private static final Duration URGENT_INTERVAL_MAX = Duration.ofSeconds(10);
 
     private final MetaStore store;
     private final NamespaceLayout layout;
@@ -45,9 +49,11 @@ public final class Janitor implements AutoCloseable {
     private final Loop loop;
     private final Pacer pacer;
     private final PeriodicTask rounds;
+    private final TruncationQueue truncated;
+    private final PeriodicTask urgentWork;
 
+    private boolean leader;
     private Deadline nextAudit;
-    private long ledgersDeletedInRound;
 
     /**
      * Creates a janitor that does nothing until it is started.
@@ -75,33 +81,62 @@ public final class Janitor implements AutoCloseable {
         this.pacer = new Pacer(loop);
         this.nextAudit = Deadline.after(loop.clock(), auditInterval);
         this.rounds = new PeriodicTask(loop, "maintenance of " + layout.root(), interval, this::runRoundIfLeader);
+        this.truncated = new TruncationQueue(store, layout, loop);
+        this.urgentWork = new PeriodicTask(
+                loop,
+                "urgent maintenance of " + layout.root(),
+                interval.compareTo(URGENT_INTERVAL_MAX) < 0 ? interval : URGENT_INTERVAL_MAX,
+                this::runUrgentWork);
     }
 
     /** Starts running rounds whenever this process is the leader. */
     public void start() {
         rounds.start(Duration.ZERO);
+        urgentWork.start(Duration.ZERO);
     }
 
     /** Stops after the step in flight, and releases the leader node so that another janitor can take over. */
     @Override
     public void close() {
         rounds.close();
+        urgentWork.close();
+        upkeep.clock().close();
         Async.on(loop, this::releaseLeadership)
                 .onComplete(done -> {}, failure -> LOG.debug("the leader node will expire with its session", failure));
     }
 
     private Promise<Void> runRoundIfLeader() {
-        return acquireLeadership().thenCompose(leader -> leader ? runRound() : loop.completed(null));
+        return acquireLeadership().thenCompose(elected -> {
+            leader = elected;
+            if (rounds.isClosed()) {
+                return loop.completed(null);
+            }
+            // A standby checks its clock too, so that skew is reported before it takes over.
+            return upkeep.clock().ready().thenCompose(ready -> elected ? runRound() : loop.completed(null));
+        });
+    }
+
+    private Promise<Void> runUrgentWork() {
+        if (!leader) {
+            return loop.completed(null);
+        }
+        List<String> suspects =
+                upkeep.dueSuspects().stream().map(StreamId::toString).toList();
+        return forEachStream(suspects, "maintain", this::maintain)
+                .thenCompose(done -> truncated.list())
+                .thenCompose(streams -> forEachStream(streams, "maintain", this::maintainTruncated));
+    }
+
+    private Promise<Void> maintainTruncated(StreamId stream) {
+        return truncated.serve(stream, () -> upkeep.run(stream).thenApply(StreamUpkeep.Result::settled));
     }
 
     private Promise<Void> runRound() {
-        ledgersDeletedInRound = 0;
         return listStreams()
                 .thenCompose(streams -> forEachStream(streams, "maintain", this::maintain))
                 .thenCompose(done -> children(layout.trashFolder()))
                 .thenCompose(deleted -> forEachStream(deleted, "purge", this::purge))
-                .thenCompose(done -> auditOrphansIfDue())
-                .whenComplete((done, failure) -> logDeletedLedgers());
+                .thenCompose(done -> auditOrphansIfDue());
     }
 
     // ---- leadership
@@ -151,7 +186,15 @@ public final class Janitor implements AutoCloseable {
                         buckets,
                         1,
                         this::isOpen,
-                        bucket -> children(layout.streams() + "/" + bucket).thenAccept(ids::addAll)))
+                        bucket -> children(layout.streams() + "/" + bucket)
+                                .thenAccept(ids::addAll)
+                                .recover(MetaException.class, failure -> {
+                                    LOG.warn(
+                                            "cannot list the streams in bucket {}, retrying in the next round: {}",
+                                            bucket,
+                                            failure.getMessage());
+                                    return null;
+                                })))
                 .thenApply(done -> ids);
     }
 
@@ -177,7 +220,7 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> maintain(StreamId stream) {
-        return upkeep.maintain(stream).thenAccept(deleted -> ledgersDeletedInRound += deleted);
+        return upkeep.maintain(stream).thenAccept(deleted -> {});
     }
 
     /** Deletes the ledgers of a deleted stream that are due and, once none is left, its metadata. */
@@ -189,9 +232,10 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(purged -> purged ? deleteMetadata(stream) : loop.completed(null));
     }
 
+    /** The deleting process and the metadata store each dated the node. The later time cannot shorten the delay. */
     private long deletionTimeMillis(StreamId stream, Node trash) {
         try {
-            return TrashRecord.parseFrom(trash.data()).getDeletedMs();
+            return Math.max(TrashRecord.parseFrom(trash.data()).getDeletedMs(), trash.createdMillis());
         } catch (InvalidProtocolBufferException malformed) {
             throw new IllegalStateException("trash node " + layout.trash(stream) + " is malformed", malformed);
         }
@@ -204,7 +248,9 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(names -> Async.forEach(loop, names, 1, cursor -> delete(cursors + "/" + cursor)))
                 .thenCompose(done -> delete(cursors))
                 .thenCompose(done -> deleteWithPages(layout.stream(stream)))
-                .thenCompose(done -> delete(layout.trash(stream)));
+                .thenCompose(done -> delete(layout.trash(stream)))
+                .thenRun(() -> LOG.info(
+                        "purged the metadata and cursors of a deleted stream from the trash stream={}", stream));
     }
 
     private Promise<Void> auditOrphansIfDue() {
@@ -212,13 +258,7 @@ public final class Janitor implements AutoCloseable {
             return loop.completed(null);
         }
         nextAudit = Deadline.after(loop.clock(), auditInterval);
-        return orphans.audit(this::isOpen).thenAccept(deleted -> ledgersDeletedInRound += deleted);
-    }
-
-    private void logDeletedLedgers() {
-        if (ledgersDeletedInRound > 0) {
-            LOG.info("deleted {} ledgers that no stream of {} needs any more", ledgersDeletedInRound, layout.root());
-        }
+        return orphans.audit(this::isOpen);
     }
 
     private boolean isOpen() {

@@ -35,8 +35,6 @@ public final class OrphanAudit {
     private final OpenOptions options;
     private final Pacer pacer;
 
-    private int deletedInAudit;
-
     /**
      * Creates the audit of one namespace.
      *
@@ -55,13 +53,11 @@ public final class OrphanAudit {
      * Checks every ledger of the cluster. A failure for one ledger is logged and skipped. Audits must not overlap.
      *
      * @param proceed checked before each ledger; false ends the audit early
-     * @return a promise of the number of deleted ledgers, which fails if the ledgers cannot be listed
+     * @return a promise that fails if the ledgers cannot be listed
      */
-    Promise<Integer> audit(BooleanSupplier proceed) {
-        deletedInAudit = 0;
+    Promise<Void> audit(BooleanSupplier proceed) {
         return loop.adopt(ledgers.list())
-                .thenCompose(all -> Async.forEachWhile(loop, all, 1, proceed, this::auditLedger))
-                .thenApply(done -> deletedInAudit);
+                .thenCompose(all -> Async.forEachWhile(loop, all, 1, proceed, this::auditLedger));
     }
 
     private Promise<Void> auditLedger(LedgerId ledger) {
@@ -107,7 +103,9 @@ public final class OrphanAudit {
                         ledger);
                 return loop.completed(null);
             }
-            return loop.adopt(ledgers.delete(ledger, options)).thenRun(() -> deletedInAudit++);
+            return loop.adopt(ledgers.delete(ledger, options))
+                    .thenRun(() -> LOG.info(
+                            "deleted an empty ledger: it is an orphan that no stream references ledger={}", ledger));
         });
     }
 }

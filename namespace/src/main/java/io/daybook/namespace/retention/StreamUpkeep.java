@@ -1,93 +1,101 @@
 package io.daybook.namespace.retention;
 
-import io.daybook.base.config.DataSize;
-import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
+import io.daybook.namespace.retention.RetentionPlan.Oversized;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
-import io.daybook.stream.metadata.GarbageLedger;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.metadata.UpkeepMutations;
-import io.daybook.stream.writer.SegmentLedgers;
+import io.daybook.stream.writer.SegmentRewriter;
 import io.daybook.stream.writer.WriterConfig;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains individual streams: truncates what their retention no longer keeps, and deletes garbage ledgers after their
- * deletion delay.
- *
- * <p>A bookie forgets the fence of a deleted ledger. A ledger whose writer was fenced, and did not close it, is
- * therefore deleted only after this process has seen it as garbage for two owner leases. By then no previous owner can
- * still believe that it owns the stream.
+ * Maintains individual streams, in this order: recovers the open segment of a dead writer, truncates what retention no
+ * longer keeps, rewrites a segment that cannot be removed as a whole, and deletes garbage ledgers. A step that fails is
+ * logged and does not prevent the later ones.
  *
  * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
  */
 public final class StreamUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(StreamUpkeep.class);
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
-    private static final int TRACKED_LEDGERS_MAX = 100_000;
-    private static final Duration EVICTION_INTERVAL = Duration.ofSeconds(30);
+    private static final int INDIVISIBLE_SEGMENTS_MAX = 10_000;
+
+    /** A rewrite adds garbage, so it waits while a stream has this much. */
+    private static final int GARBAGE_BACKLOG = 1_000;
+
+    /**
+     * The result of maintaining a stream.
+     *
+     * @param settled whether no garbage and no truncated segment is left
+     */
+    record Result(int deletedLedgers, boolean settled) {}
 
     private final StreamMetadataStore store;
     private final CursorNodes cursors;
     private final LedgerClient ledgers;
-    private final WriterConfig settings;
+    private final UpkeepMutations mutations;
     private final Loop loop;
-    private final OpenOptions options;
+    private final ClusterClock clock;
+    private final SegmentTimes times;
+    private final AbandonedSegments abandoned;
+    private final LedgerCollector collector;
 
-    /** When this process first saw each ledger as garbage, on its monotonic clock. */
-    private final Map<LedgerId, Long> firstSeenNanos = new LinkedHashMap<>();
+    /** The streams that are being maintained. A second run would cancel the rewrite of the first. */
+    private final Set<StreamId> running = new LinkedHashSet<>();
 
-    private Deadline nextEviction;
+    /** Oversized segments whose batches are too large for a rewrite to free enough. */
+    private final Set<Oversized> indivisible = new LinkedHashSet<>();
 
+    /** Maintains streams with the timing that {@link JanitorConfig#of} derives from {@code settings}. */
     public StreamUpkeep(
             StreamMetadataStore store, CursorNodes cursors, LedgerClient ledgers, WriterConfig settings, Loop loop) {
+        this(store, cursors, ledgers, JanitorConfig.of(settings), loop);
+    }
+
+    /** Maintains the streams of the namespace of {@code cursors}. The local clock is that of {@code loop}. */
+    public StreamUpkeep(
+            StreamMetadataStore store, CursorNodes cursors, LedgerClient ledgers, JanitorConfig config, Loop loop) {
         this.store = store;
         this.cursors = cursors;
         this.ledgers = ledgers;
-        this.settings = settings;
+        this.mutations = config.mutations();
         this.loop = loop;
-        this.options = OpenOptions.DEFAULT.withLoop(loop);
-        this.nextEviction = Deadline.after(loop.clock(), Duration.ZERO);
+        this.clock = ClusterClock.create(
+                cursors.store(), cursors.layout().root(), "janitor", loop.clock(), loop, ledgers.metrics());
+        this.times = new SegmentTimes(clock, loop);
+        this.abandoned = new AbandonedSegments(cursors.store(), cursors.layout(), ledgers, config, clock, loop);
+        this.collector = new LedgerCollector(store, ledgers, config, clock, loop);
     }
 
     /**
-     * Applies the retention of {@code stream} and deletes its garbage ledgers that are due. Does nothing for a deleted
-     * stream. A ledger that cannot be deleted is logged and remains garbage.
+     * Maintains a stream. Does nothing for a deleted stream.
      *
      * @return a promise of the number of deleted ledgers, which fails if metadata cannot be read or written
      */
     public Promise<Integer> maintain(StreamId stream) {
-        return store.read(stream, loop).thenCompose(found -> {
-            if (found == null || found.value().state() == LifeState.DELETING) {
-                return loop.completed(0);
-            }
-            StreamMetadata metadata = found.value();
-            return headAfterRetention(metadata)
-                    .thenCompose(head -> truncate(metadata, head))
-                    .thenCompose(this::collectGarbage)
-                    .recover(StreamException.Deleted.class, deletedMeanwhile -> 0);
-        });
+        return run(stream).thenApply(Result::deletedLedgers);
     }
 
     /**
@@ -100,179 +108,172 @@ public final class StreamUpkeep {
         return loop.adopt(maintain(stream));
     }
 
+    Promise<Result> run(StreamId stream) {
+        if (!running.add(stream)) {
+            return loop.completed(new Result(0, false));
+        }
+        return clock.ready()
+                .thenCompose(ready -> store.read(stream, loop))
+                .thenCompose(found -> {
+                    if (found == null || found.value().state() == LifeState.DELETING) {
+                        abandoned.forget(stream);
+                        return loop.completed(new Result(0, true));
+                    }
+                    return runSteps(new StreamRecords(store, stream, loop), found.value());
+                })
+                .recover(StreamException.Deleted.class, deletedMeanwhile -> new Result(0, true))
+                .whenComplete((result, failure) -> {
+                    running.remove(stream);
+                    if (failure != null) {
+                        abandoned.forget(stream);
+                    }
+                });
+    }
+
+    ClusterClock clock() {
+        return clock;
+    }
+
+    /** Returns the streams whose owner seemed dead, and that should be maintained again now. */
+    List<StreamId> dueSuspects() {
+        return abandoned.dueSuspects();
+    }
+
+    /** As {@link LedgerCollector#purgeLedgers}. */
+    Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
+        return collector.purgeLedgers(stream, deletedMillis);
+    }
+
+    private Promise<Result> runSteps(StreamRecords records, StreamMetadata stream) {
+        return attempt("recover the open segment", records, stream, abandoned::recover)
+                .thenCompose(latest -> attempt("cancel an interrupted rewrite", records, latest, this::cancelRewrite))
+                .thenCompose(latest -> attempt("date the segments", records, latest, this::dateSegments))
+                .thenCompose(latest -> attempt("apply the retention", records, latest, this::applyRetention))
+                .thenCompose(latest -> attempt("free the last truncated segment", records, latest, this::freeTruncated))
+                .thenCompose(latest -> collector
+                        .collectGarbage(latest)
+                        .thenApply(deleted -> new Result(
+                                deleted, deleted == latest.garbage().size() && truncatedSegment(latest) == null)));
+    }
+
+    /** Runs one step, and completes with the metadata for the next. */
+    private Promise<StreamMetadata> attempt(
+            String what,
+            StreamRecords records,
+            StreamMetadata stream,
+            BiFunction<StreamRecords, StreamMetadata, Promise<StreamMetadata>> step) {
+        return loop.<StreamMetadata>completed(stream)
+                .thenCompose(metadata -> step.apply(records, metadata))
+                .recoverWith(Exception.class, failure -> {
+                    if (failure instanceof StreamException.Deleted) {
+                        return loop.failed(failure);
+                    }
+                    LOG.warn(
+                            "cannot {} of stream {}, retrying later: {} stream={}",
+                            what,
+                            stream.name(),
+                            failure.toString(),
+                            stream.id());
+                    return loop.completed(stream);
+                });
+    }
+
     // ---- retention
 
-    private Promise<Long> headAfterRetention(StreamMetadata metadata) {
-        Retention retention = metadata.config().retention();
-        if (!retention.limited()) {
-            return loop.completed(metadata.head());
+    private Promise<StreamMetadata> dateSegments(StreamRecords records, StreamMetadata stream) {
+        if (stream.config().retention().ageMax().isZero()) {
+            return loop.completed(stream);
         }
-        Promise<Long> firstUnread =
-                retention.unread() ? cursors.firstUnread(metadata.id(), loop) : loop.completed(Long.MAX_VALUE);
-        return firstUnread.thenApply(
-                offset -> firstRetainedOffset(metadata, loop.clock().millis(), offset));
+        return times.corrections(stream)
+                .thenCompose(corrections -> change(records, stream, UpkeepMutations.dateSegments(corrections)));
     }
 
     /**
-     * Returns the offset after the leading segments that exceed the age or size limit. Segments with records from
-     * {@code firstUnread} on are retained, unless the stream also exceeds its size limit for unread records.
+     * Truncates even if the head does not move: segments before it may have ended since the last truncation, or may
+     * have been too many for one update.
      */
-    private static long firstRetainedOffset(StreamMetadata metadata, long nowMillis, long firstUnread) {
-        Retention retention = metadata.config().retention();
-        long bytes = metadata.segments().stream().mapToLong(SegmentInfo::bytes).sum();
-        long head = metadata.head();
-        for (SegmentInfo segment : metadata.segments()) {
-            boolean tooOld = !retention.ageMax().isZero()
-                    && segment.maxTimestamp() < nowMillis - retention.ageMax().toMillis();
-            boolean tooLarge = exceeds(bytes, retention.sizeMax());
-            boolean keptForCursor = segment.endOffset() > firstUnread && !exceeds(bytes, retention.unreadSizeMax());
-            if (!segment.ended() || !(tooOld || tooLarge) || keptForCursor) {
-                break;
-            }
-            bytes -= segment.bytes();
-            head = Math.max(head, segment.endOffset());
-        }
-        return head;
-    }
-
-    /** A limit of zero means unlimited. */
-    private static boolean exceeds(long bytes, DataSize limit) {
-        return limit.bytes() > 0 && bytes > limit.bytes();
-    }
-
-    /**
-     * Turns the segments before {@code head} into garbage. This is needed even if the head does not move: such
-     * segments may have ended since the last truncation, or may have been too many for one update.
-     */
-    private Promise<StreamMetadata> truncate(StreamMetadata metadata, long head) {
-        Mutation truncation = settings.upkeep().truncate(head, loop.clock().millis());
-        return truncation.done(metadata)
-                ? loop.completed(metadata)
-                : new StreamRecords(store, metadata.id(), loop).change(truncation, deadline(), () -> true);
-    }
-
-    // ---- garbage collection
-
-    private Promise<Integer> collectGarbage(StreamMetadata metadata) {
-        List<LedgerId> due = metadata.garbage().stream()
-                .filter(this::isDue)
-                .map(GarbageLedger::ledger)
-                .toList();
-        if (due.isEmpty()) {
-            return loop.completed(0);
-        }
-        // The metadata may be stale, so read it again and delete only what is still garbage.
-        StreamRecords records = new StreamRecords(store, metadata.id(), loop);
-        return records.read(deadline())
-                .thenApply(latest ->
-                        due.stream().filter(ledger -> isGarbage(ledger, latest)).toList())
-                .thenCompose(garbage -> deleteLedgers(metadata.id(), garbage))
-                .thenCompose(deleted -> removeFromMetadata(records, deleted));
-    }
-
-    private static boolean isGarbage(LedgerId ledger, StreamMetadata metadata) {
-        return metadata.garbage().stream().anyMatch(garbage -> garbage.ledger().equals(ledger))
-                && metadata.segments().stream()
-                        .noneMatch(segment -> segment.ledger().equals(ledger));
-    }
-
-    /** Completes with the number of {@code deleted} ledgers. */
-    private Promise<Integer> removeFromMetadata(StreamRecords records, Set<LedgerId> deleted) {
-        deleted.forEach(firstSeenNanos::remove);
-        return records.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
-                .thenApply(updated -> deleted.size())
-                .recover(StreamException.Deleted.class, deletedMeanwhile -> deleted.size());
-    }
-
-    /**
-     * Deletes the ledgers of a deleted stream that are due.
-     *
-     * @param deletedMillis when the stream was deleted, which starts the deletion delay of its segments
-     * @return a promise of whether all ledgers of the stream are gone
-     */
-    Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
-        return store.read(stream, loop).thenCompose(found -> {
-            if (found == null) {
-                return loop.completed(true);
-            }
-            List<GarbageLedger> all = new ArrayList<>(found.value().garbage());
-            found.value().segments().forEach(segment -> all.add(asGarbage(segment, deletedMillis)));
-            List<LedgerId> due =
-                    all.stream().filter(this::isDue).map(GarbageLedger::ledger).toList();
-            return deleteLedgers(stream, due).thenApply(deleted -> {
-                boolean purged = due.size() == all.size() && deleted.containsAll(due);
-                if (purged) {
-                    // Not earlier: the metadata still lists deleted ledgers, which must stay due until the last one is.
-                    deleted.forEach(firstSeenNanos::remove);
-                }
-                return purged;
-            });
+    private Promise<StreamMetadata> applyRetention(StreamRecords records, StreamMetadata stream) {
+        Retention retention = stream.config().retention();
+        Promise<Long> firstUnread = retention.limited() && retention.unread()
+                ? cursors.firstUnread(stream.id(), loop)
+                : loop.completed(Long.MAX_VALUE);
+        return firstUnread.thenCompose(offset -> {
+            RetentionPlan plan = RetentionPlan.of(stream, clock.earliestMillis(), offset);
+            return change(records, stream, mutations.expire(retention, plan.head(), clock.latestMillis()))
+                    .thenCompose(truncated -> {
+                        if (plan.head() > stream.head() && truncated.head() == plan.head()) {
+                            RecordDeletion.logTruncation(stream, truncated, plan.reason());
+                        }
+                        Oversized oversized = plan.oversized();
+                        return oversized == null
+                                        || !truncated.config().retention().equals(retention)
+                                ? loop.completed(truncated)
+                                : trim(records, truncated, oversized);
+                    });
         });
     }
 
-    private GarbageLedger asGarbage(SegmentInfo segment, long deletedMillis) {
-        boolean closedByWriter = segment.ended() && !segment.closedByRecovery();
-        return new GarbageLedger(
-                segment.ledger(), deletedMillis + deletionDelay(closedByWriter).toMillis(), closedByWriter);
-    }
+    // ---- rewrites
 
-    /** Deletes one ledger after another, and completes with those that are gone. A failure is logged and skipped. */
-    private Promise<Set<LedgerId>> deleteLedgers(StreamId stream, List<LedgerId> garbage) {
-        Set<LedgerId> deleted = new LinkedHashSet<>();
-        return Async.forEach(
-                        loop,
-                        garbage,
-                        1,
-                        ledger -> loop.adopt(SegmentLedgers.delete(ledgers, stream, ledger, options))
-                                .thenRun(() -> deleted.add(ledger))
-                                .recoverWith(Exception.class, failure -> {
-                                    LOG.warn(
-                                            "cannot delete an unused ledger, retrying later: {} ledger={}",
-                                            failure.toString(),
-                                            ledger);
-                                    return loop.completed(null);
-                                }))
-                .thenApply(done -> deleted);
-    }
-
-    // ---- deletion delays
-
-    /**
-     * Returns whether a ledger may be deleted. It is due at the time stored with it, or earlier if the deletion delay
-     * of this process has elapsed. A fenced ledger must also have been seen for two owner leases.
-     */
-    private boolean isDue(GarbageLedger garbage) {
-        Duration age = timeSinceFirstSeen(garbage.ledger());
-        Duration delay = deletionDelay(garbage.closed());
-        boolean leasesExpired =
-                garbage.closed() || age.compareTo(settings.ownerLease().multipliedBy(2)) >= 0;
-        return leasesExpired && (garbage.notBeforeMillis() <= loop.clock().millis() || age.compareTo(delay) >= 0);
-    }
-
-    private Duration deletionDelay(boolean closedByWriter) {
-        return closedByWriter ? settings.readGrace() : settings.fencedDeleteDelay();
-    }
-
-    /** Starts tracking a new ledger. While the table is full, the ledger's time stays at zero. */
-    private Duration timeSinceFirstSeen(LedgerId ledger) {
-        long now = loop.clock().nanos();
-        Long firstSeen = firstSeenNanos.get(ledger);
-        if (firstSeen != null) {
-            return Duration.ofNanos(now - firstSeen);
+    private Promise<StreamMetadata> trim(StreamRecords records, StreamMetadata stream, Oversized oversized) {
+        if (indivisible.contains(oversized) || !canRewrite(stream, oversized.segment())) {
+            return loop.completed(stream);
         }
-        if (firstSeenNanos.size() == TRACKED_LEDGERS_MAX && nextEviction.expired(loop.clock())) {
-            // Ledgers that are long overdue have presumably been deleted by another process.
-            nextEviction = Deadline.after(loop.clock(), EVICTION_INTERVAL);
-            long ageMaxNanos = 2 * settings.fencedDeleteDelay().toNanos();
-            firstSeenNanos.values().removeIf(seen -> now - seen > ageMaxNanos);
-        }
-        if (firstSeenNanos.size() < TRACKED_LEDGERS_MAX) {
-            firstSeenNanos.put(ledger, now);
-        }
-        return Duration.ZERO;
+        return rewriter(records, stream, oversized.segment())
+                .keepNewest(oversized.keepBytes(), oversized.excessBytesMax() / 2)
+                .thenApply(trimmed -> {
+                    if (trimmed.equals(stream)) {
+                        if (indivisible.size() == INDIVISIBLE_SEGMENTS_MAX) {
+                            indivisible.remove(indivisible.iterator().next());
+                        }
+                        indivisible.add(oversized);
+                    }
+                    RecordDeletion.logTruncation(
+                            stream,
+                            trimmed,
+                            RetentionPlan.bySize(stream.config().retention()));
+                    return trimmed;
+                });
     }
 
-    private Deadline deadline() {
-        return Deadline.after(loop.clock(), METADATA_TIMEOUT);
+    /** Replaces a segment that is entirely before the head, but still listed for its producers, with an empty one. */
+    private Promise<StreamMetadata> freeTruncated(StreamRecords records, StreamMetadata stream) {
+        SegmentInfo segment = truncatedSegment(stream);
+        return segment != null && canRewrite(stream, segment)
+                ? rewriter(records, stream, segment).keepNothing()
+                : loop.completed(stream);
+    }
+
+    private static @Nullable SegmentInfo truncatedSegment(StreamMetadata stream) {
+        SegmentInfo last = stream.lastEnded();
+        if (last == null) {
+            return null;
+        }
+        SegmentInfo segment =
+                last.endOffset() <= stream.head() ? last : stream.segments().get(0);
+        boolean truncated = segment.startOffset() < segment.endOffset() && segment.endOffset() <= stream.head();
+        return truncated && (segment.state() == SegmentInfo.State.CLOSED || segment.equals(last)) ? segment : null;
+    }
+
+    private static boolean canRewrite(StreamMetadata stream, SegmentInfo segment) {
+        int index = stream.segments().indexOf(segment);
+        return index >= 0 && index + stream.garbage().size() < GARBAGE_BACKLOG && StreamMetadataFormat.writable(stream);
+    }
+
+    private Promise<StreamMetadata> cancelRewrite(StreamRecords records, StreamMetadata stream) {
+        LedgerId copy = stream.rewriteLedger();
+        return copy == null
+                ? loop.completed(stream)
+                : change(records, stream, mutations.cancelRewrite(copy, clock.latestMillis()));
+    }
+
+    private SegmentRewriter rewriter(StreamRecords records, StreamMetadata stream, SegmentInfo segment) {
+        return new SegmentRewriter(cursors.layout().root(), stream, segment, records, ledgers, mutations, clock, loop);
+    }
+
+    private Promise<StreamMetadata> change(StreamRecords records, StreamMetadata stream, Mutation mutation) {
+        return mutation.done(stream)
+                ? loop.completed(stream)
+                : records.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true);
     }
 }

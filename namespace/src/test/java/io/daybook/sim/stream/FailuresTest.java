@@ -337,9 +337,11 @@ class FailuresTest {
     }
 
     @Test
-    void timesStandStillUntilAClockThatWentBackHasCaughtUp() {
+    void timesStandStillUntilClocksThatAllWentBackHaveCaughtUp() {
         long before = append(1).get(0).timestamp();
         world.world.node("a").clock().step(Duration.ofHours(-1));
+        world.world.metadata().stepClock(Duration.ofHours(-1));
+        world.world.runFor(Duration.ofMinutes(2));
 
         assertThat(append(3)).extracting(AppendResult::timestamp).containsOnly(before);
         world.world.runFor(Duration.ofMinutes(61));
@@ -347,10 +349,13 @@ class FailuresTest {
     }
 
     @Test
-    void aClockThatWasFarAheadHoldsUpTheTimesOfTheNextOwner() {
+    void clocksThatWereAllFarAheadHoldUpTheTimesOfTheNextOwner() {
         world.world.node("a").clock().step(Duration.ofHours(5));
+        world.world.metadata().stepClock(Duration.ofHours(5));
+        world.world.runFor(Duration.ofMinutes(2));
         long ahead = append(1).get(0).timestamp();
         world.await(writer.close());
+        world.world.metadata().stepClock(Duration.ofHours(-5));
 
         writer = world.await(world.process("b").openWriter("s"));
 

@@ -104,7 +104,11 @@ final class SimLedger {
 
     LedgerEntry entry(long id) {
         byte[] bytes = entries.get((int) id);
-        return new LedgerEntry(this.id.value(), id, confirmed, 0, Unpooled.copiedBuffer(bytes));
+        long length = 0;
+        for (int i = 0; i <= id; i++) {
+            length += entries.get(i).length;
+        }
+        return new LedgerEntry(this.id.value(), id, confirmed, length, Unpooled.copiedBuffer(bytes));
     }
 
     private final class Reader implements LedgerReader {

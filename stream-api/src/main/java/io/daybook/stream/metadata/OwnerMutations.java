@@ -162,12 +162,15 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         return new StreamException.OwnershipLost(
                 Outcome.NOT_APPLIED,
                 owner,
-                "stream %s: epoch %d of this writer has ended, epoch %d belongs to %s; open a new writer to continue"
-                        .formatted(
-                                record.name(),
-                                epoch,
-                                record.epoch(),
-                                owner == null ? "a writer that has closed since" : owner));
+                owner == null && record.epoch() == epoch
+                        ? "stream %s: epoch %d of this writer has ended, because the writer released the stream or lost its metadata session; open a new writer to continue"
+                                .formatted(record.name(), epoch)
+                        : "stream %s: epoch %d of this writer has ended, epoch %d belongs to %s; open a new writer to continue"
+                                .formatted(
+                                        record.name(),
+                                        epoch,
+                                        record.epoch(),
+                                        owner == null ? "a writer that has closed since" : owner));
     }
 
     /** Why nobody may become the owner any more, or null. */

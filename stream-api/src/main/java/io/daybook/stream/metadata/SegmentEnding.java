@@ -12,6 +12,8 @@ package io.daybook.stream.metadata;
  * @param maxTimestamp of its last batch
  * @param maxTxid last ordering number
  * @param byRecovery whether recovery decided the end
+ * @param appendedByMillis as in {@link SegmentInfo}; 0 if only the time of the ending is known
+ * @param controlBytes as in {@link SegmentInfo}
  */
 public record SegmentEnding(
         long seq,
@@ -22,7 +24,23 @@ public record SegmentEnding(
         long startTimestamp,
         long maxTimestamp,
         long maxTxid,
-        boolean byRecovery) {
+        boolean byRecovery,
+        long appendedByMillis,
+        long controlBytes) {
+
+    /** Creates an ending without a time of the last append, in which all bytes count as records. */
+    public SegmentEnding(
+            long seq,
+            long startOffset,
+            long endOffset,
+            long lastEntry,
+            long bytes,
+            long startTimestamp,
+            long maxTimestamp,
+            long maxTxid,
+            boolean byRecovery) {
+        this(seq, startOffset, endOffset, lastEntry, bytes, startTimestamp, maxTimestamp, maxTxid, byRecovery, 0, 0);
+    }
 
     /** No record in it. */
     public boolean empty() {

@@ -21,6 +21,9 @@ import io.daybook.ledger.LedgerId;
  * @param createdMillis when it was listed
  * @param closedMillis when it was closed, 0 until then
  * @param closedByRecovery whether somebody other than its writer decided its end
+ * @param appendedByMillis no record was appended later, by a checked clock; 0 until it has ended, or if an earlier
+ *     version ended it. Unlike the timestamps, this is safe to base retention on.
+ * @param controlBytes the part of {@code bytes} that is known not to hold records, such as producer snapshots
  * @hidden
  */
 @Internal
@@ -38,7 +41,9 @@ public record SegmentInfo(
         long maxTxid,
         long createdMillis,
         long closedMillis,
-        boolean closedByRecovery) {
+        boolean closedByRecovery,
+        long appendedByMillis,
+        long controlBytes) {
 
     /** Not known yet. */
     public static final long UNKNOWN = -1;
@@ -52,6 +57,41 @@ public record SegmentInfo(
                 startOffset);
         Check.argument((endOffset >= 0) == state.ended(), "segment %s is %s but ends at %s", seq, state, endOffset);
         Check.argument(!state.ended() || endOffset >= startOffset, "segment %s ends before it starts", seq);
+    }
+
+    /** Creates a segment without a time of the last append, in which all bytes count as records. */
+    public SegmentInfo(
+            long seq,
+            LedgerId ledger,
+            long epoch,
+            State state,
+            long startOffset,
+            long endOffset,
+            long lastEntry,
+            long bytes,
+            long startTimestamp,
+            long maxTimestamp,
+            long maxTxid,
+            long createdMillis,
+            long closedMillis,
+            boolean closedByRecovery) {
+        this(
+                seq,
+                ledger,
+                epoch,
+                state,
+                startOffset,
+                endOffset,
+                lastEntry,
+                bytes,
+                startTimestamp,
+                maxTimestamp,
+                maxTxid,
+                createdMillis,
+                closedMillis,
+                closedByRecovery,
+                0,
+                0);
     }
 
     /** A segment listed ahead of need. */
@@ -80,7 +120,50 @@ public record SegmentInfo(
                 end.maxTxid(),
                 createdMillis,
                 nowMillis,
-                end.byRecovery());
+                end.byRecovery(),
+                end.appendedByMillis() == 0 ? nowMillis : end.appendedByMillis(),
+                end.controlBytes());
+    }
+
+    /** Returns this segment with its remaining records in another ledger, which has the given {@code content}. */
+    SegmentInfo rewritten(LedgerId copy, SegmentEnding content) {
+        return new SegmentInfo(
+                seq,
+                copy,
+                epoch,
+                State.CLOSED,
+                content.startOffset(),
+                endOffset,
+                content.lastEntry(),
+                content.bytes(),
+                content.startTimestamp(),
+                content.maxTimestamp(),
+                content.maxTxid(),
+                createdMillis,
+                closedMillis,
+                false,
+                appendedByMillis,
+                content.controlBytes());
+    }
+
+    SegmentInfo appendedBy(long millis) {
+        return new SegmentInfo(
+                seq,
+                ledger,
+                epoch,
+                state,
+                startOffset,
+                endOffset,
+                lastEntry,
+                bytes,
+                startTimestamp,
+                maxTimestamp,
+                maxTxid,
+                createdMillis,
+                closedMillis,
+                closedByRecovery,
+                millis,
+                controlBytes);
     }
 
     /** The same offsets, up to {@code end}, of which nothing can be read any more. */
@@ -99,7 +182,14 @@ public record SegmentInfo(
                 maxTxid,
                 createdMillis,
                 nowMillis,
-                true);
+                true,
+                ended() ? appendedByMillis : nowMillis,
+                controlBytes);
+    }
+
+    /** Returns the stored size of the records that can be read. */
+    public long recordBytes() {
+        return state == State.CLOSED ? bytes - controlBytes : 0;
     }
 
     /** Whether the end is known for good. */

@@ -105,10 +105,31 @@ public record StreamMetadata(
         return end;
     }
 
-    /** Whether some segment or garbage entry names {@code ledger}. */
+    /** Returns the newest segment that has ended, or null. */
+    public @Nullable SegmentInfo lastEnded() {
+        SegmentInfo last = null;
+        for (SegmentInfo segment : segments) {
+            last = segment.ended() ? segment : last;
+        }
+        return last;
+    }
+
+    /** Returns the ledger that is being filled to replace the ledger of a segment, or null. */
+    public @Nullable LedgerId rewriteLedger() {
+        return stored.hasRewriteLedgerId() ? new LedgerId(stored.getRewriteLedgerId()) : null;
+    }
+
+    /** Returns whether the deletion time of a garbage ledger is from a checked clock. */
+    public boolean hasCheckedTime(GarbageLedger entry) {
+        return stored.getGarbageList().stream()
+                .anyMatch(each -> each.getLedgerId() == entry.ledger().value() && each.getChecked());
+    }
+
+    /** Whether a segment, a garbage entry or a rewrite names {@code ledger}. */
     public boolean references(LedgerId ledger) {
         return segments.stream().anyMatch(segment -> segment.ledger().equals(ledger))
-                || garbage.stream().anyMatch(entry -> entry.ledger().equals(ledger));
+                || garbage.stream().anyMatch(entry -> entry.ledger().equals(ledger))
+                || ledger.equals(rewriteLedger());
     }
 
     /** This record with what {@code change} changes. */

@@ -43,6 +43,12 @@ public final class StreamMetadataFormat {
 
     private static final int FORMAT_MAX = 2;
 
+    /** This version computes deletion times from a checked clock. Entries of earlier versions stay unmarked. */
+    private static final io.daybook.stream.metadata.proto.GarbageLedger NEW_GARBAGE =
+            io.daybook.stream.metadata.proto.GarbageLedger.newBuilder()
+                    .setChecked(true)
+                    .build();
+
     private StreamMetadataFormat() {}
 
     /** What to write so that a stream has a new record: the node itself, pages that are made with it, by their numbers, and numbers of pages that go. */
@@ -218,10 +224,7 @@ public final class StreamMetadataFormat {
         Map<Long, io.daybook.stream.metadata.proto.GarbageLedger> knownGarbage = new TreeMap<>();
         stored.getGarbageList().forEach(g -> knownGarbage.put(g.getLedgerId(), g));
         for (GarbageLedger entry : metadata.garbage()) {
-            to.addGarbage(knownGarbage
-                    .getOrDefault(
-                            entry.ledger().value(), io.daybook.stream.metadata.proto.GarbageLedger.getDefaultInstance())
-                    .toBuilder()
+            to.addGarbage(knownGarbage.getOrDefault(entry.ledger().value(), NEW_GARBAGE).toBuilder()
                     .setLedgerId(entry.ledger().value())
                     .setNotBeforeMs(entry.notBeforeMillis())
                     .setClosed(entry.closed()));
@@ -251,7 +254,9 @@ public final class StreamMetadataFormat {
                 d.getMaxTxid(),
                 d.getCreatedMs(),
                 d.getClosedMs(),
-                d.getClosedBy() == ClosedBy.BY_RECOVERY);
+                d.getClosedBy() == ClosedBy.BY_RECOVERY,
+                d.getAppendedByMs(),
+                d.getControlBytes());
     }
 
     private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
@@ -271,7 +276,9 @@ public final class StreamMetadataFormat {
                 .setMaxTimestamp(segment.maxTimestamp())
                 .setMaxTxid(segment.maxTxid())
                 .setCreatedMs(segment.createdMillis())
-                .setClosedMs(segment.closedMillis());
+                .setClosedMs(segment.closedMillis())
+                .setAppendedByMs(segment.appendedByMillis())
+                .setControlBytes(segment.controlBytes());
         if (segment.startOffset() != SegmentInfo.UNKNOWN) {
             to.setStartOffset(segment.startOffset());
         }

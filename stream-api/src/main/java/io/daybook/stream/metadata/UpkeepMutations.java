@@ -2,20 +2,25 @@ package io.daybook.stream.metadata;
 
 import io.daybook.base.Internal;
 import io.daybook.ledger.LedgerId;
+import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.record.TailState;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of a stream's record that anybody may make, whoever owns it: they leave the owner, its epoch and the segments it writes alone.
+ * The changes of a stream's metadata that need no ownership. All times must come from {@code
+ * CheckedClock.latestMillis}.
  *
- * @param fencedDeleteDelayMillis ledgers whose writer was fenced wait so long for their deletion
- * @param readGraceMillis other ledgers wait so long
+ * @param fencedDeleteDelayMillis the deletion delay of ledgers whose writer was fenced
+ * @param readGraceMillis the deletion delay of other ledgers
  * @hidden
  */
 @Internal
@@ -24,7 +29,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     // The rest of the segments stays listed until some ledgers are deleted
     private static final int GARBAGE_MAX = 1_024;
 
-    /** Takes away what lies before {@code offset}, which must not be beyond the tail: at once for readers, and segment by segment for the disks. */
+    /** Moves the head to {@code offset}, which must not be beyond the tail, and turns earlier segments into garbage. */
     public Mutation truncate(long offset, long nowMillis) {
         return new Upkeep(
                 "truncate",
@@ -38,18 +43,114 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 }));
     }
 
+    /** Truncates as {@link #truncate} does, unless the stream no longer has the {@code retention} that allowed it. */
+    public Mutation expire(Retention retention, long offset, long nowMillis) {
+        Mutation truncation = truncate(offset, nowMillis);
+        return new Upkeep(
+                "expire", r -> !r.config().retention().equals(retention) || truncation.done(r), truncation::apply);
+    }
+
     /**
-     * How many of the oldest segments lie before {@code offset} and can go now. The newest that has ended stays: the next owner goes on from it, should the one behind it turn out to
-     * have no entries.
+     * Counts the oldest segments that end by {@code offset} and can be removed now. The newest closed segment stays,
+     * with any lost ones after it, because the next owner reads the producers from it. A rewrite frees its records.
      */
     private static int removable(StreamMetadata r, long offset) {
         int ended = (int) r.segments().stream().filter(SegmentInfo::ended).count();
-        int most = Math.min(ended - 1, GARBAGE_MAX - r.garbage().size());
+        int kept = ended - 1;
+        while (kept > 0 && r.segments().get(kept).state() == SegmentInfo.State.LOST) {
+            kept--;
+        }
+        int most = Math.min(kept, GARBAGE_MAX - r.garbage().size());
         int count = 0;
         while (count < most && r.segments().get(count).endOffset() <= offset) {
             count++;
         }
         return count;
+    }
+
+    /** Registers the ledger of a rewrite. This cancels any earlier rewrite, whose ledger becomes garbage. */
+    public Mutation beginRewrite(LedgerId copy, long nowMillis) {
+        return new Upkeep(
+                "begin-rewrite",
+                r -> r.references(copy),
+                r -> withoutRewrite(r, nowMillis)
+                        .with(next -> next.stored = next.stored.toBuilder()
+                                .setRewriteLedgerId(copy.value())
+                                .build()));
+    }
+
+    /** Turns the ledger of an unfinished rewrite into garbage. */
+    public Mutation cancelRewrite(LedgerId copy, long nowMillis) {
+        return new Upkeep("cancel-rewrite", r -> !copy.equals(r.rewriteLedger()), r -> withoutRewrite(r, nowMillis));
+    }
+
+    private StreamMetadata withoutRewrite(StreamMetadata r, long nowMillis) {
+        LedgerId copy = r.rewriteLedger();
+        return copy == null
+                ? r
+                : r.with(next -> {
+                    next.stored = next.stored.toBuilder().clearRewriteLedgerId().build();
+                    next.garbage.add(new GarbageLedger(copy, nowMillis + readGraceMillis, true));
+                });
+    }
+
+    /**
+     * Replaces the ledger of {@code segment} with {@code copy}, and truncates the stream to the start of the copy. If
+     * the segment or the retention has changed since {@code before}, the rewrite is cancelled instead.
+     */
+    public Mutation finishRewrite(
+            StreamMetadata before, SegmentInfo segment, LedgerId copy, SegmentEnding content, long nowMillis) {
+        return new Upkeep("finish-rewrite", r -> !copy.equals(r.rewriteLedger()), r -> {
+            int index = r.segments().indexOf(segment);
+            if (index < 0 || !r.config().retention().equals(before.config().retention())) {
+                return withoutRewrite(r, nowMillis);
+            }
+            return r.with(next -> {
+                for (SegmentInfo old : r.segments().subList(0, index + 1)) {
+                    next.drop(old, notBefore(old, nowMillis), !old.closedByRecovery());
+                }
+                next.segments.add(0, segment.rewritten(copy, content));
+                next.head = Math.max(r.head(), content.startOffset());
+                next.stored = next.stored.toBuilder().clearRewriteLedgerId().build();
+            });
+        });
+    }
+
+    /** Sets {@link SegmentInfo#appendedByMillis} of the ended segments whose numbers are the keys of {@code times}. */
+    public static Mutation dateSegments(Map<Long, Long> times) {
+        UnaryOperator<StreamMetadata> change = r -> r.with(next -> next.segments.replaceAll(segment -> {
+            Long millis = times.get(segment.seq());
+            return millis == null ? segment : segment.appendedBy(millis);
+        }));
+        return new Upkeep("date-segments", r -> change.apply(r).segments().equals(r.segments()), change);
+    }
+
+    /** Removes the owner that {@code seen} names, if it is still the owner. Its segments remain to be recovered. */
+    public static Mutation evictOwner(StreamMetadata seen) {
+        return new Upkeep(
+                "evict-owner",
+                r -> r.owner() == null || r.epoch() != seen.epoch(),
+                r -> r.with(next -> next.owner = null));
+    }
+
+    /**
+     * Ends the recovered segments of a stream without an owner. Does nothing if the stream has been claimed since
+     * {@code epoch}, because the new owner recovers them.
+     *
+     * @param sealedOffset where the last segment says that the stream is sealed, or −1
+     */
+    public Mutation endAbandoned(
+            long epoch, List<SegmentEnding> endings, TailState tail, long sealedOffset, long nowMillis) {
+        return new Upkeep(
+                "end-abandoned",
+                r -> r.epoch() != epoch || r.owner() != null || r.unended().isEmpty(),
+                r -> r.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis)
+                        .with(next -> {
+                            if (sealedOffset >= 0) {
+                                next.state = LifeState.SEALED;
+                                next.sealedOffset = sealedOffset;
+                            }
+                        }));
     }
 
     private long notBefore(SegmentInfo segment, long nowMillis) {

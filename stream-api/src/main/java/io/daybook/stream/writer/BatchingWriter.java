@@ -400,7 +400,7 @@ final class BatchingWriter implements StreamWriter {
     private @Nullable StreamException violated(AppendRequest request) {
         ProducerSequence number = request.options.producer();
         if (number != null) {
-            StreamException refused = env.producers().refusal(number, env.name(), loop.clock());
+            StreamException refused = env.producers().refusal(number, env.name());
             request.known = refused == null ? env.producers().known(number) : null;
             if (refused != null || request.known != null) {
                 return refused;

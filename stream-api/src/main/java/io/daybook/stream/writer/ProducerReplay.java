@@ -3,6 +3,7 @@ package io.daybook.stream.writer;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerReader;
@@ -20,10 +21,11 @@ final class ProducerReplay {
     private final LedgerReader reader;
     private final Loop loop;
     private final long last;
-    private final ProducerTable table = new ProducerTable();
+    private final ProducerTable table;
     private final Promise<ProducerTable> done;
 
-    private ProducerReplay(LedgerReader reader, Loop loop, long last) {
+    private ProducerReplay(LedgerReader reader, Loop loop, CheckedClock clock, long last) {
+        this.table = new ProducerTable(clock);
         this.reader = reader;
         this.loop = loop;
         this.last = last;
@@ -31,9 +33,11 @@ final class ProducerReplay {
     }
 
     /** The table behind the batch with {@code header}, the segment's last one, which is entry {@code last} of its ledger. The reader stays the caller's. */
-    static Promise<ProducerTable> read(LedgerReader reader, Loop loop, BatchHeader header, long last) {
+    static Promise<ProducerTable> read(
+            LedgerReader reader, Loop loop, CheckedClock clock, BatchHeader header, long last) {
         long snapshot = header.snapshotEntry();
-        ProducerReplay replay = new ProducerReplay(reader, loop, header.producersSinceSnapshot() ? last : snapshot);
+        ProducerReplay replay =
+                new ProducerReplay(reader, loop, clock, header.producersSinceSnapshot() ? last : snapshot);
         replay.from(snapshot);
         return replay.done;
     }

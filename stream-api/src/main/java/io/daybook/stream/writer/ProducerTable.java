@@ -1,6 +1,6 @@
 package io.daybook.stream.writer;
 
-import io.daybook.base.time.Clock;
+import io.daybook.base.time.CheckedClock;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
@@ -29,8 +29,13 @@ final class ProducerTable {
     private static final int RESULTS = 8; // of which the offsets are kept
 
     private final Map<Long, Producer> producers = new LinkedHashMap<>();
+    private final CheckedClock clock;
     private long latestId;
     private @Nullable Producer latest; // one of the producers: most appends are by the same as the last
+
+    ProducerTable(CheckedClock clock) {
+        this.clock = clock;
+    }
 
     /** Consecutive appends of as many records each, at consecutive offsets. */
     private static final class Run {
@@ -100,7 +105,7 @@ final class ProducerTable {
 
     /** Why an append with this number may not be taken, or null: it is the next one, or one of those that are known. */
     @Nullable
-    StreamException refusal(ProducerSequence number, String stream, Clock clock) {
+    StreamException refusal(ProducerSequence number, String stream) {
         Producer known = find(number.producer());
         if (known == null) {
             if (number.sequence() > 0) {
@@ -108,7 +113,7 @@ final class ProducerTable {
                         "stream %s knows no producer %d, whose append %d should follow others; find out what the stream has, and begin a new epoch at sequence 0"
                                 .formatted(stream, number.producer(), number.sequence()));
             }
-            return producers.size() < PRODUCERS_MAX || forgetOne(clock.millis())
+            return producers.size() < PRODUCERS_MAX || forgetOne(clock.earliestMillis())
                     ? null
                     : new StreamException.LimitExceeded(
                             "stream %s has %d producers that appended lately and takes no more"
@@ -160,6 +165,12 @@ final class ProducerTable {
 
     /** A batch whose appends were assigned here is committed. */
     void stored(BatchHeader header) {
+        if (!header.frames().isEmpty()) {
+            stored(header, clock.latestMillis());
+        }
+    }
+
+    private void stored(BatchHeader header, long usedMillis) {
         for (ProducerFrame frame : header.frames()) {
             Producer producer = find(frame.producerId());
             while (producer != null && producer.epoch > frame.producerEpoch()) {
@@ -167,7 +178,7 @@ final class ProducerTable {
             }
             if (producer != null) {
                 producer.stored = last(header, frame);
-                producer.usedMillis = header.timestamp();
+                producer.usedMillis = usedMillis;
                 producer.before = null;
             }
         }
@@ -184,7 +195,13 @@ final class ProducerTable {
                         each);
             }
         }
-        stored(header);
+        stored(header, plausible(header.timestamp()));
+    }
+
+    /** Treats a time from an unchecked clock as recent, because that clock may have been far behind. */
+    private long plausible(long uncheckedMillis) {
+        long now = clock.latestMillis();
+        return Math.max(now - SPARE_MILLIS, Math.min(now, uncheckedMillis));
     }
 
     private static long last(BatchHeader header, ProducerFrame frame) {
@@ -199,7 +216,9 @@ final class ProducerTable {
         latest = null;
         for (ProducerEntry entry : entries) {
             Producer producer = new Producer(entry.getEpoch(), null);
-            producer.usedMillis = entry.getLastUsedMs();
+            producer.usedMillis = entry.getChecked()
+                    ? Math.min(entry.getLastUsedMs(), clock.latestMillis())
+                    : plausible(entry.getLastUsedMs());
             for (ProducerResult result : entry.getRecentList()) {
                 producer.assign(result.getSequence(), result.getFirstOffset(), result.getCount());
             }
@@ -216,11 +235,12 @@ final class ProducerTable {
     /**
      * The table as it is behind what is stored and {@code sent}, which will be stored before the snapshot. Producers that were idle for too long are forgotten.
      */
-    List<ProducerEntry> snapshot(Iterable<BatchHeader> sent, long nowMillis) {
+    List<ProducerEntry> snapshot(Iterable<BatchHeader> sent) {
         if (producers.isEmpty()) {
             return List.of();
         }
         latest = null; // it may be forgotten
+        long nowMillis = clock.earliestMillis();
         Map<Long, ProducerSequence> ahead = new LinkedHashMap<>();
         for (BatchHeader header : sent) {
             for (ProducerFrame frame : header.frames()) {
@@ -248,7 +268,7 @@ final class ProducerTable {
                 entries.add(
                         last == null
                                 ? entry(each.getKey(), producer, producer.stored, producer.usedMillis)
-                                : entry(each.getKey(), producer, last.sequence(), nowMillis));
+                                : entry(each.getKey(), producer, last.sequence(), clock.latestMillis()));
             }
         }
         entries.sort(Comparator.comparingLong(ProducerEntry::getId));
@@ -260,7 +280,8 @@ final class ProducerTable {
                 .setId(id)
                 .setEpoch(producer.epoch)
                 .setCommittedSequence(last)
-                .setLastUsedMs(usedMillis);
+                .setLastUsedMs(usedMillis)
+                .setChecked(true);
         for (long sequence = Math.max(0, last - RESULTS + 1); sequence <= last; sequence++) {
             AppendResult result = producer.result(sequence);
             if (result != null) {

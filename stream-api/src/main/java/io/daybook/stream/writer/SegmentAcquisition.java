@@ -4,6 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.OpenOptions;
@@ -37,6 +38,7 @@ final class SegmentAcquisition {
     private final WriterOptions options;
     private final Claims claims;
     private final CompletableFuture<?> caller;
+    private final CheckedClock clock;
     private final Loop loop;
     private final Deadline waitUntil;
     private final Promise<Acquired> acquired;
@@ -55,6 +57,7 @@ final class SegmentAcquisition {
             WriterOptions options,
             Claims claims,
             CompletableFuture<?> caller,
+            CheckedClock clock,
             Loop loop) {
         this.records = records;
         this.ledgers = ledgers;
@@ -63,6 +66,7 @@ final class SegmentAcquisition {
         this.options = options;
         this.claims = claims;
         this.caller = caller;
+        this.clock = clock;
         this.loop = loop;
         this.waitUntil = Deadline.after(loop.clock(), options.waitMax());
         this.deadline = Deadline.after(loop.clock(), settings.recoveryTimeout());
@@ -123,7 +127,7 @@ final class SegmentAcquisition {
     }
 
     private void claim(StreamMetadata record) {
-        StreamOwner next = claims.begin(loop.clock().millis(), caller);
+        StreamOwner next = claims.begin(clock.millis(), caller);
         self = next;
         OwnerMutations mutations = new OwnerMutations(
                 next,
@@ -151,7 +155,7 @@ final class SegmentAcquisition {
     }
 
     private SegmentRecovery recovery(StreamMetadata record) {
-        return new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, record);
+        return new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, record);
     }
 
     private static @Nullable StreamException refusal(StreamMetadata record) {
@@ -273,12 +277,31 @@ final class SegmentAcquisition {
             Promise<SegmentRecovery.Tail> looking = ahead == null ? recovery.tailOfEnded() : ahead;
             ahead = null;
             Futures.whenDone(looking, loop, (found, failure) -> {
-                if (found == null) {
-                    retry(failure, this::findTail);
-                } else {
+                if (found != null) {
                     finish(found);
+                } else if (failure instanceof StreamException.DataLost lost) {
+                    restartIfRewritten(lost);
+                } else {
+                    retry(failure, this::findTail);
                 }
             });
+        }
+
+        /** The janitor may have replaced and deleted the ledger of the last segment since the claim. */
+        private void restartIfRewritten(StreamException lost) {
+            records.read(deadline)
+                    .onComplete(
+                            latest -> {
+                                StreamException refusal = mutations.ownerRefusal(latest);
+                                if (refusal != null) {
+                                    fail(refusal);
+                                } else if (latest.segments().equals(record.segments())) {
+                                    failOwned(lost, mutations);
+                                } else {
+                                    new Recovery(latest, mutations, null).next();
+                                }
+                            },
+                            unread -> failOwned(unread, mutations));
         }
 
         private void finish(SegmentRecovery.Tail behind) {
@@ -287,8 +310,7 @@ final class SegmentAcquisition {
                 return;
             }
             Promise<StreamMetadata> finished = records.change(
-                    mutations.finishRecovery(
-                            endings, behind.state(), sealedOffset, loop.clock().millis()),
+                    mutations.finishRecovery(endings, behind.state(), sealedOffset, clock.latestMillis()),
                     deadline,
                     () -> true);
             Futures.whenDone(finished, loop, (changed, failure) -> {

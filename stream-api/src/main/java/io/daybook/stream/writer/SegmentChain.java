@@ -64,6 +64,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private final Loop loop;
     private final StreamRecordUpdates updates;
     private final SegmentLedgers ledgers;
+    private final RetentionWatch retention;
     private final Runnable onRoom;
     private final BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd;
     private final AdaptiveCompression compression;
@@ -111,6 +112,7 @@ final class SegmentChain implements OwnerLease.Listener {
         this.inflightBytesMax = env.settings().inflightSizeMax().bytes();
         this.sent = tail;
         this.rollPausedUntil = loop.clock().nanos();
+        this.retention = new RetentionWatch(env, record, this::onNewLimits, this::onTruncated);
         env.lease().start(this);
     }
 
@@ -153,7 +155,7 @@ final class SegmentChain implements OwnerLease.Listener {
     /** Seals a batch, sends it and takes it over. Only if there is room. */
     void send(PendingBatch batch) {
         SegmentWriter to = segment();
-        batch.seal(to.stamp(Math.max(sent.timestamp(), env.nowMillis()), sent.txid(), batch.fence()), compression);
+        batch.seal(to.stamp(Math.max(sent.timestamp(), env.clock().millis()), sent.txid(), batch.fence()), compression);
         sent = batch.after();
         env.metrics().sent(batch);
         to.send(batch);
@@ -199,8 +201,8 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /** Batches go to {@code next} from now on, first those that a failed ledger does not have. */
     private void goOnIn(Successor next) {
-        SegmentWriter segment =
-                new SegmentWriter(env, next, committed(), committedOffset, this::onStored, this::onFailed);
+        SegmentWriter segment = new SegmentWriter(
+                env, next, committed(), retention.limits(), committedOffset, this::onStored, this::onFailed);
         next.ledger().onWritable(() -> loop.run(onRoom));
         watchLedger(segment);
         successor = null;
@@ -323,6 +325,21 @@ final class SegmentChain implements OwnerLease.Listener {
             }
         } else if (ready == null && !paused && segment.isHalfFull(now)) {
             makeSuccessor(ledgers.prepare());
+        }
+    }
+
+    private void onNewLimits() {
+        if (current != null) {
+            current.setLimits(retention.limits());
+            considerRollIn(0);
+        }
+    }
+
+    /** Ends a segment whose records are all truncated, so that the janitor can delete them. */
+    private void onTruncated(long head) {
+        if (current != null && current.hasData() && sent.nextOffset() <= head) {
+            current.requireRoll();
+            considerRoll();
         }
     }
 
@@ -676,6 +693,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private void stop() {
         updates.stop();
         ledgers.stop();
+        retention.close();
         env.lease().end();
         if (rollTimer != null) {
             rollTimer.cancel();

@@ -17,6 +17,7 @@ import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -134,20 +135,13 @@ public final class SegmentLedgers {
     /** A ledger for the next segment, on the stream's loop, and marked so that the stream can be put together from its ledgers. Tried once. */
     Promise<Successor> create() {
         long seq = updates.record().nextSeq();
-        LedgerOptions marked = LedgerOptions.DEFAULT
-                .withReplication(env.config().replication())
-                .withDigestType(env.config().digestType())
-                .withPassword(Password.EMPTY)
-                .withLoop(loop)
-                .withCustom(Map.of(
-                        STREAM,
-                        number(env.stream().value()),
-                        "daybook.seq",
-                        number(seq),
-                        EPOCH,
-                        number(env.mutations().epoch()),
-                        LedgerMetadata.NAMESPACE,
-                        env.namespace().getBytes(UTF_8)));
+        LedgerOptions marked = options(
+                        env.namespace(),
+                        env.stream(),
+                        env.config(),
+                        seq,
+                        env.mutations().epoch())
+                .withLoop(loop);
         Promise<Successor> made = loop.promise();
         Futures.whenDone(env.ledgers().create(marked), loop, (ledger, failure) -> {
             if (ledger == null) {
@@ -160,6 +154,23 @@ public final class SegmentLedgers {
             }
         });
         return made;
+    }
+
+    /** Returns the options of a segment's ledger, with the custom metadata that names the segment. */
+    static LedgerOptions options(String namespace, StreamId stream, StreamConfig config, long seq, long epoch) {
+        return LedgerOptions.DEFAULT
+                .withReplication(config.replication())
+                .withDigestType(config.digestType())
+                .withPassword(Password.EMPTY)
+                .withCustom(Map.of(
+                        STREAM,
+                        number(stream.value()),
+                        "daybook.seq",
+                        number(seq),
+                        EPOCH,
+                        number(epoch),
+                        LedgerMetadata.NAMESPACE,
+                        namespace.getBytes(UTF_8)));
     }
 
     /**

@@ -1,8 +1,12 @@
 package io.daybook.stream.writer;
 
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerException;
@@ -16,19 +20,30 @@ import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.TailState;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Decides where one segment ends, from its ledger alone, and checks that it is the segment the record says. Belongs to the stream's loop. */
 final class SegmentRecovery {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentRecovery.class);
+    private static final Duration LOST_PRODUCERS_TIMEOUT = Duration.ofSeconds(10);
+    private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
+
     private final LedgerClient ledgers;
     private final OpenOptions options;
     private final Loop loop;
+    private final CheckedClock clock;
     private final StreamMetadata record;
+    private final Deadline lostProducersDeadline;
 
-    SegmentRecovery(LedgerClient ledgers, OpenOptions options, Loop loop, StreamMetadata record) {
+    SegmentRecovery(LedgerClient ledgers, OpenOptions options, Loop loop, CheckedClock clock, StreamMetadata record) {
+        this.clock = clock;
+        this.lostProducersDeadline = Deadline.after(clock, LOST_PRODUCERS_TIMEOUT);
         this.ledgers = ledgers;
         this.options = options;
         this.loop = loop;
@@ -84,52 +99,80 @@ final class SegmentRecovery {
         }
     }
 
-    /** What is behind the last segment that has ended already, or the initial state. */
+    /** Finds the state after the last segment that has ended, or the initial state. */
     Promise<Tail> tailOfEnded() {
-        Promise<Tail> tail = loop.promise();
-        SegmentInfo last = null;
-        for (SegmentInfo segment : record.segments()) {
-            last = segment.ended() ? segment : last;
+        SegmentInfo last = record.lastEnded();
+        if (last != null && last.state() == SegmentInfo.State.LOST) {
+            // The segment that has the producers may be on the same lost bookies, and must not block the stream.
+            return Retry.until(
+                            loop,
+                            lostProducersDeadline,
+                            BACKOFF,
+                            failure -> !(failure instanceof StreamException),
+                            () -> tailAfter(last))
+                    .recover(Exception.class, failure -> {
+                        LOG.warn(
+                                "stream {} continues without its producers, because the state before the lost {} cannot be read: {}",
+                                record.name(),
+                                last,
+                                failure.toString());
+                        return recordedTail(new ProducerTable(clock));
+                    });
         }
+        return last == null ? loop.completed(recordedTail(new ProducerTable(clock))) : tailAfter(last);
+    }
+
+    /**
+     * Finds the state after an ended segment. After a lost one, the producers are those of the newest closed segment
+     * before it, or else those that the oldest lost segment starts with.
+     */
+    Promise<Tail> tailAfter(SegmentInfo segment) {
+        if (segment.state() == SegmentInfo.State.CLOSED) {
+            return segment.lastEntry() < 0
+                    ? loop.completed(recordedTail(new ProducerTable(clock)))
+                    : tailAt(segment, segment.lastEntry());
+        }
+        int index = record.segments().indexOf(segment);
+        while (index > 0 && record.segments().get(index).state() == SegmentInfo.State.LOST) {
+            index--;
+        }
+        SegmentInfo source = record.segments().get(index);
+        return (source.state() == SegmentInfo.State.LOST ? tailAt(source, 0) : tailAfter(source))
+                .thenApply(found -> recordedTail(found.producers()));
+    }
+
+    private Tail recordedTail(ProducerTable producers) {
         TailState known = record.tail();
-        if (last == null || last.state() != SegmentInfo.State.CLOSED || last.lastEntry() < 0) {
-            tail.complete(new Tail(
-                    new TailState(record.endOfEnded(), known.timestamp(), known.txid(), known.fence()),
-                    new ProducerTable()));
-            return tail;
+        return new Tail(new TailState(record.endOfEnded(), known.timestamp(), known.txid(), known.fence()), producers);
+    }
+
+    private Promise<Tail> tailAt(SegmentInfo segment, long entry) {
+        return loop.adopt(ledgers.open(segment.ledger(), options))
+                .thenCompose(reader -> loop.adopt(reader.readUnconfirmed(entry, entry))
+                        .thenCompose(entries -> tailAt(segment, entry, entries, reader))
+                        .whenComplete((tail, failure) -> reader.close()))
+                .recoverWith(LedgerException.class, failure -> loop.failed(unlessGone(segment, failure)));
+    }
+
+    private Promise<Tail> tailAt(SegmentInfo segment, long entry, LedgerEntries entries, LedgerReader reader) {
+        try (entries;
+                RecordBatch batch = batch(entries, 0)) {
+            BatchHeader header = batch.header();
+            long expected = segment.state() == SegmentInfo.State.LOST ? segment.startOffset() : segment.endOffset();
+            require(
+                    segment,
+                    header.streamId() == record.id().value() && header.endOffset() == expected,
+                    "its entry %d ends at %d".formatted(entry, header.endOffset()));
+            TailState state = TailState.after(header);
+            // A later segment without records may have raised the fence, and is no longer listed.
+            TailState fenced = new TailState(
+                    state.nextOffset(),
+                    state.timestamp(),
+                    state.txid(),
+                    Math.max(state.fence(), record.tail().fence()));
+            return ProducerReplay.read(reader, loop, clock, header, entry)
+                    .thenApply(producers -> new Tail(fenced, producers));
         }
-        SegmentInfo segment = last;
-        Futures.whenDone(ledgers.open(segment.ledger(), options), loop, (reader, failure) -> {
-            if (reader == null) {
-                tail.completeExceptionally(unlessGone(segment, failure));
-                return;
-            }
-            long entry = segment.lastEntry();
-            CompletableFuture<Tail> read = reader.readUnconfirmed(entry, entry).thenCompose(entries -> {
-                try (entries;
-                        RecordBatch batch = batch(entries, 0)) {
-                    BatchHeader header = batch.header();
-                    require(
-                            segment,
-                            header.endOffset() == segment.endOffset(),
-                            "its last batch ends at %d".formatted(header.endOffset()));
-                    TailState state = TailState.after(header);
-                    // a fence that was raised behind it stood in a segment without records, which is gone
-                    TailState fenced = new TailState(
-                            state.nextOffset(),
-                            state.timestamp(),
-                            state.txid(),
-                            Math.max(state.fence(), known.fence()));
-                    return ProducerReplay.read(reader, loop, header, entry)
-                            .thenApply(producers -> new Tail(fenced, producers));
-                }
-            });
-            Futures.whenDone(read, loop, (result, unread) -> {
-                reader.close();
-                complete(tail, result, segment, unread);
-            });
-        });
-        return tail;
     }
 
     private CompletableFuture<LedgerEntries> bothEnds(LedgerReader reader, long last) {
@@ -149,6 +192,7 @@ final class SegmentRecovery {
     private CompletableFuture<Found> examine(
             SegmentInfo segment, long start, long lastEntry, long length, LedgerEntries ends, LedgerReader reader) {
         long startTimestamp;
+        long startBytes = ends.entries().get(0).length();
         try (RecordBatch first = batch(ends, 0)) {
             ControlRecord opening = first.control();
             require(
@@ -189,9 +233,11 @@ final class SegmentRecovery {
                     startTimestamp,
                     state.timestamp(),
                     state.txid(),
-                    true);
+                    true,
+                    0,
+                    startBytes);
             long sealed = sealedOffset;
-            return ProducerReplay.read(reader, loop, header, lastEntry)
+            return ProducerReplay.read(reader, loop, clock, header, lastEntry)
                     .thenApply(producers -> new Found(ending, new Tail(state, producers), sealed));
         }
     }

@@ -39,9 +39,12 @@ final class SegmentWriter {
     private final AtomicLong committedOffset;
     private final BiConsumer<SegmentWriter, PendingBatch> onStored;
     private final BiConsumer<SegmentWriter, LedgerException> onFailed;
-    private final long bytesMax;
-    private final long tooOldNanos; // on the loop's clock
-    private final long halfOldNanos;
+    private final long openedNanos;
+    private final long ageJitter; // a random number, so that streams do not roll together
+
+    private RollLimits limits;
+    private long tooOldNanos; // on the loop's clock
+    private long halfOldNanos;
 
     private @Nullable PendingBatch oldest; // in flight, as a chain
     private @Nullable PendingBatch newest;
@@ -51,7 +54,9 @@ final class SegmentWriter {
     private long entries; // sent, or about to be
     private long entriesTaken; // by the ledger
     private long bytes; // sent
+    private long recordBytes; // sent
     private boolean hasData; // sent
+    private long appendedByMillis; // when the last batch with records was sent
     private int snapshotEntry; // that tells of the producers; the first entry does
     private long snapshotBytes; // sent before it
     private boolean producersSince; // a batch behind it has frames
@@ -59,6 +64,7 @@ final class SegmentWriter {
     private TailState committed;
     private long lastEntry = -1; // committed
     private long committedBytes;
+    private long committedControlBytes;
     private long startTimestamp;
     private boolean failed;
     private boolean sending; // an append is being handed to the ledger
@@ -78,6 +84,7 @@ final class SegmentWriter {
             WriterEnvironment env,
             Successor place,
             TailState from,
+            RollLimits limits,
             AtomicLong committedOffset,
             BiConsumer<SegmentWriter, PendingBatch> onStored,
             BiConsumer<SegmentWriter, LedgerException> onFailed) {
@@ -90,13 +97,19 @@ final class SegmentWriter {
         this.committedOffset = committedOffset;
         this.onStored = onStored;
         this.onFailed = onFailed;
-        this.bytesMax = env.config().segmentSizeMax().bytes();
-        long age = env.config().segmentAgeMax().toNanos();
-        long tenth = age / 10; // spread by that much up or down, so that streams do not roll together
-        long spread = tenth == 0 ? 0 : Long.remainderUnsigned(env.entropy().nextLong(), 2 * tenth) - tenth;
-        long now = loop.clock().nanos();
-        this.tooOldNanos = now + age + spread;
-        this.halfOldNanos = now + (age + spread) / 2;
+        this.openedNanos = loop.clock().nanos();
+        this.ageJitter = env.entropy().nextLong();
+        this.limits = limits;
+        setLimits(limits);
+    }
+
+    /** Applies {@code next} to this segment. Its age limit is moved by up to a tenth either way. */
+    void setLimits(RollLimits next) {
+        limits = next;
+        long tenth = next.ageNanos() / 10;
+        long age = next.ageNanos() + Long.remainderUnsigned(ageJitter, 2 * tenth) - tenth;
+        tooOldNanos = openedNanos + age;
+        halfOldNanos = openedNanos + age / 2;
     }
 
     LedgerWriter ledger() {
@@ -131,7 +144,7 @@ final class SegmentWriter {
                         seq,
                         env.mutations().epoch(),
                         from,
-                        env.producers().snapshot(List.of(), env.nowMillis())),
+                        env.producers().snapshot(List.of())),
                 from);
     }
 
@@ -145,7 +158,7 @@ final class SegmentWriter {
             sent.add(batch.header());
         }
         long entry = entries;
-        sendControl(new ControlRecord.Snapshot(env.producers().snapshot(sent, env.nowMillis())), last);
+        sendControl(new ControlRecord.Snapshot(env.producers().snapshot(sent)), last);
         snapshotEntry = (int) entry;
         snapshotBytes = bytes;
         producersSince = false;
@@ -259,18 +272,23 @@ final class SegmentWriter {
 
     /** Whether it is worth asking the two below after a batch: what does not grow with bytes can wait for some more, and age has a timer. */
     boolean mayBeHalfFull() {
-        return bytes >= bytesMax / 2 || entries % LOOK_EVERY_ENTRIES == 0;
+        return isHalfSize() || entries % LOOK_EVERY_ENTRIES == 0;
+    }
+
+    private boolean isHalfSize() {
+        return bytes >= limits.bytes() / 2 || recordBytes >= limits.recordBytes() / 2;
     }
 
     /** Whether the next segment should be made ready. */
     boolean isHalfFull(long nowNanos) {
-        return hasData && (bytes >= bytesMax / 2 || nowNanos - halfOldNanos >= 0);
+        return hasData && (isHalfSize() || nowNanos - halfOldNanos >= 0);
     }
 
     /** Whether the segment should end. */
     boolean isFull(long nowNanos) {
         return hasData
-                && (bytes >= bytesMax
+                && (bytes >= limits.bytes()
+                        || recordBytes >= limits.recordBytes()
                         || nowNanos - tooOldNanos >= 0
                         || entries >= ENTRIES_MAX
                         || ledger.metadata().fragments().size() > FRAGMENTS_MAX);
@@ -347,7 +365,9 @@ final class SegmentWriter {
                 startTimestamp,
                 committed.timestamp(),
                 committed.txid(),
-                recovered);
+                recovered,
+                appendedByMillis,
+                committedControlBytes);
     }
 
     private void enqueue(PendingBatch batch) {
@@ -360,7 +380,11 @@ final class SegmentWriter {
         inFlight++;
         inFlightBytes += batch.size();
         bytes += batch.size();
-        hasData |= !batch.header().control();
+        if (!batch.header().control()) {
+            hasData = true;
+            recordBytes += batch.size();
+            appendedByMillis = env.nowMillis();
+        }
         producersSince |= !batch.header().frames().isEmpty();
     }
 
@@ -398,6 +422,7 @@ final class SegmentWriter {
     private void store() {
         PendingBatch batch = dequeue();
         committedBytes += batch.size();
+        committedControlBytes += batch.header().control() ? batch.size() : 0;
         if (lastEntry < 0) {
             startTimestamp = batch.header().timestamp();
         }

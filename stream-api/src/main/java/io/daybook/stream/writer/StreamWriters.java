@@ -3,11 +3,11 @@ package io.daybook.stream.writer;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.IsolatedLoop;
-import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.MetersByLoop;
 import io.daybook.base.seam.Entropy;
+import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Clock;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.StreamException;
@@ -35,6 +35,7 @@ public final class StreamWriters {
     private final WriterConfig settings;
     private final Loops loops;
     private final Entropy entropy;
+    private final CheckedClock clock;
     private final ByteBufAllocator allocator;
     private final RollBudget rollBudget;
     private final QueueBudget queueBudget = QueueBudget.ofHeap();
@@ -42,7 +43,7 @@ public final class StreamWriters {
     private final Claims claims;
     private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>(); // open here
 
-    /** Writers on {@code loops}, which must be those of {@code ledgers}. */
+    /** Writers on {@code loops}, which must be those of {@code ledgers}. {@code clock} should be a {@link CheckedClock}. */
     public StreamWriters(
             StreamMetadataStore store,
             LedgerClient ledgers,
@@ -58,6 +59,7 @@ public final class StreamWriters {
         this.settings = settings;
         this.loops = loops;
         this.entropy = entropy;
+        this.clock = CheckedClock.of(clock);
         this.allocator = allocator;
         this.rollBudget = new RollBudget(clock);
         this.metrics = new MetersByLoop<>(() -> new WriterMetrics(ledgers.metrics()));
@@ -71,11 +73,11 @@ public final class StreamWriters {
     }
 
     /** Times along a stream never decrease, so one clock that was ahead holds them all up. */
-    private static void warnOfClock(SegmentAcquisition.Acquired acquired, Loop loop) {
-        long ahead = acquired.tail().state().timestamp() - loop.clock().millis();
+    private void warnOfClock(SegmentAcquisition.Acquired acquired) {
+        long ahead = acquired.tail().state().timestamp() - clock.millis();
         if (ahead > CLOCK_AHEAD_MAX.toMillis()) {
             LOG.warn(
-                    "the last record of stream {} is from {} in the future of this machine's clock; until then new records get the same time",
+                    "the last record of stream {} is from {} in the future; until then new records get the same time",
                     acquired.record().name(),
                     Durations.format(Duration.ofSeconds(ahead / 1_000)));
         }
@@ -98,7 +100,7 @@ public final class StreamWriters {
             StreamRecords records = new StreamRecords(store, stream, loop);
             long asked = loop.clock().nanos();
             SegmentAcquisition acquisition =
-                    new SegmentAcquisition(records, ledgers, ownership, settings, options, claims, opened, loop);
+                    new SegmentAcquisition(records, ledgers, ownership, settings, options, claims, opened, clock, loop);
             loop.onFailure(bug -> {
                 LOG.error("stream={} cannot be acquired because of an internal error", stream, bug);
                 opened.completeExceptionally(acquisition.abort(bug));
@@ -122,12 +124,13 @@ public final class StreamWriters {
                         acquired.tail().producers(),
                         new OwnerLease(acquired.mutations(), records, loop, settings.ownerLease(), asked),
                         loop,
+                        clock,
                         entropy,
                         rollBudget,
                         queueBudget,
                         allocator,
                         meters);
-                warnOfClock(acquired, loop);
+                warnOfClock(acquired);
                 BatchingWriter writer = new BatchingWriter(
                         env, acquired.record(), acquired.tail().state());
                 loop.onFailure(writer::onBroken);

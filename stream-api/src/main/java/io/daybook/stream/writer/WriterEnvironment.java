@@ -2,6 +2,7 @@ package io.daybook.stream.writer;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.Entropy;
+import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.StreamConfig;
@@ -26,6 +27,7 @@ record WriterEnvironment(
         ProducerTable producers,
         OwnerLease lease,
         Loop loop,
+        CheckedClock clock,
         Entropy entropy,
         RollBudget rollBudget,
         QueueBudget queueBudget,
@@ -41,8 +43,9 @@ record WriterEnvironment(
         return Deadline.after(loop.clock(), wait);
     }
 
+    /** Returns the time to store in metadata, where deletion delays start from it. It is not for timestamps. */
     long nowMillis() {
-        return loop.clock().millis();
+        return clock.latestMillis();
     }
 
     /** What callers of a closed writer are told. */

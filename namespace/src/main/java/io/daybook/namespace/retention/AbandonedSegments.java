@@ -1,0 +1,143 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.reader.TailQuery;
+import io.daybook.stream.writer.OwnerlessRecovery;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the open segments of dead writers, so that their last records become readable and can expire.
+ *
+ * <p>A live writer can lose its metadata session for a while, and keeps appending meanwhile. An owner therefore counts
+ * as dead only if, at two checks {@link JanitorConfig#ownerAbsence} apart, it has no session and the tail is the same.
+ *
+ * <p>Thread safety: belongs to one loop.
+ */
+final class AbandonedSegments {
+    private static final Logger LOG = LoggerFactory.getLogger(AbandonedSegments.class);
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TAIL_TIMEOUT = Duration.ofSeconds(1);
+    private static final int SUSPECTS_MAX = 100_000;
+
+    /** @param janitorSession changes after an outage of the metadata store, which may have hit the owner too */
+    private record Observation(long epoch, long tail, long janitorSession) {}
+
+    private record Suspicion(Observation first, Deadline confirmation) {}
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final LedgerClient ledgers;
+    private final JanitorConfig config;
+    private final CheckedClock clock;
+    private final Loop loop;
+    private final Map<StreamId, Suspicion> suspects = new LinkedHashMap<>();
+
+    AbandonedSegments(
+            MetaStore store,
+            NamespaceLayout layout,
+            LedgerClient ledgers,
+            JanitorConfig config,
+            CheckedClock clock,
+            Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.ledgers = ledgers;
+        this.config = config;
+        this.clock = clock;
+        this.loop = loop;
+    }
+
+    /** Returns the streams that are due for their second check. */
+    List<StreamId> dueSuspects() {
+        return suspects.entrySet().stream()
+                .filter(suspect -> suspect.getValue().confirmation().expired(clock))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    void forget(StreamId stream) {
+        suspects.remove(stream);
+    }
+
+    /** Recovers the unended segments of {@code stream} if its owner is gone. Completes with the current metadata. */
+    Promise<StreamMetadata> recover(StreamRecords records, StreamMetadata stream) {
+        Suspicion suspicion = suspects.remove(stream.id());
+        StreamOwner owner = stream.owner();
+        if (stream.unended().isEmpty() || !StreamMetadataFormat.writable(stream)) {
+            return loop.completed(stream);
+        }
+        if (owner == null) {
+            return endSegments(records, stream);
+        }
+        return hasSession(owner)
+                .thenCompose(live -> live
+                        ? loop.completed(stream)
+                        : TailQuery.ask(records, ledgers, loop, TAIL_TIMEOUT).thenCompose(tail -> {
+                            Observation now = new Observation(stream.epoch(), tail.offset(), store.sessionId());
+                            if (suspicion == null || !suspicion.first().equals(now)) {
+                                return suspect(
+                                        stream, new Suspicion(now, Deadline.after(clock, config.ownerAbsence())));
+                            }
+                            return suspicion.confirmation().expired(clock)
+                                    ? evict(records, stream)
+                                    : suspect(stream, suspicion);
+                        }));
+    }
+
+    /** Most owners are alive, and a local read shows that. Only their absence needs a linearizable one. */
+    private Promise<Boolean> hasSession(StreamOwner owner) {
+        String path = layout.instance(owner.instanceId());
+        return store.get(path, loop)
+                .thenCompose(node -> node != null
+                        ? loop.completed(true)
+                        : store.getLinearizable(path, loop).thenApply(latest -> latest != null));
+    }
+
+    private Promise<StreamMetadata> suspect(StreamMetadata stream, Suspicion suspicion) {
+        if (suspects.size() < SUSPECTS_MAX) {
+            suspects.put(stream.id(), suspicion);
+        }
+        return loop.completed(stream);
+    }
+
+    private Promise<StreamMetadata> evict(StreamRecords records, StreamMetadata stream) {
+        return records.change(UpkeepMutations.evictOwner(stream), deadline(), () -> true)
+                .thenCompose(
+                        evicted -> evicted.owner() == null && !evicted.unended().isEmpty()
+                                ? endSegments(records, evicted)
+                                : loop.completed(evicted));
+    }
+
+    private Promise<StreamMetadata> endSegments(StreamRecords records, StreamMetadata stream) {
+        return OwnerlessRecovery.run(stream, ledgers, config.mutations(), clock, loop)
+                .thenCompose(ending -> records.change(ending, deadline(), () -> true))
+                .thenApply(recovered -> {
+                    LOG.info(
+                            "recovered the open segment of stream {}, whose writer is gone stream={}",
+                            stream.name(),
+                            stream.id());
+                    return recovered;
+                });
+    }
+
+    private Deadline deadline() {
+        return Deadline.after(clock, METADATA_TIMEOUT);
+    }
+}

@@ -1,0 +1,235 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.GarbageLedger;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.writer.SegmentLedgers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the garbage ledgers of streams, and the ledgers of deleted streams, after their deletion delay.
+ *
+ * <p>A bookie forgets the fence of a deleted ledger. A ledger whose writer was fenced, and did not close it, is
+ * therefore deleted only after this process has seen it as garbage for two owner leases. By then no previous owner can
+ * still believe that it owns the stream.
+ *
+ * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
+ */
+final class LedgerCollector {
+    private static final Logger LOG = LoggerFactory.getLogger(LedgerCollector.class);
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final int TRACKED_LEDGERS_MAX = 100_000;
+    private static final Duration EVICTION_INTERVAL = Duration.ofSeconds(30);
+
+    private final StreamMetadataStore store;
+    private final LedgerClient ledgers;
+    private final JanitorConfig settings;
+    private final CheckedClock clock;
+    private final Loop loop;
+    private final OpenOptions options;
+
+    /** When this process first saw each ledger as garbage, on its monotonic clock. */
+    private final Map<LedgerId, Long> firstSeenNanos = new LinkedHashMap<>();
+
+    private Deadline nextEviction;
+
+    LedgerCollector(
+            StreamMetadataStore store, LedgerClient ledgers, JanitorConfig settings, CheckedClock clock, Loop loop) {
+        this.store = store;
+        this.ledgers = ledgers;
+        this.settings = settings;
+        this.clock = clock;
+        this.loop = loop;
+        this.options = OpenOptions.DEFAULT.withLoop(loop);
+        this.nextEviction = Deadline.after(loop.clock(), Duration.ZERO);
+    }
+
+    /** Deletes the garbage ledgers that are due, and completes with their number. */
+    Promise<Integer> collectGarbage(StreamMetadata metadata) {
+        List<LedgerId> due = metadata.garbage().stream()
+                .filter(garbage -> isDue(garbage, metadata.hasCheckedTime(garbage)))
+                .map(GarbageLedger::ledger)
+                .toList();
+        if (due.isEmpty()) {
+            return loop.completed(0);
+        }
+        // The metadata may be stale, so read it again and delete only what is still garbage.
+        StreamRecords records = new StreamRecords(store, metadata.id(), loop);
+        return records.read(deadline())
+                .thenApply(latest ->
+                        due.stream().filter(ledger -> isGarbage(ledger, latest)).toList())
+                .thenCompose(garbage -> deleteLedgers(metadata, garbage, "it is truncated or unused"))
+                .thenCompose(deleted -> removeFromMetadata(records, deleted));
+    }
+
+    private static boolean isGarbage(LedgerId ledger, StreamMetadata metadata) {
+        return metadata.garbage().stream().anyMatch(garbage -> garbage.ledger().equals(ledger))
+                && metadata.segments().stream()
+                        .noneMatch(segment -> segment.ledger().equals(ledger));
+    }
+
+    /** Completes with the number of {@code deleted} ledgers. */
+    private Promise<Integer> removeFromMetadata(StreamRecords records, Set<LedgerId> deleted) {
+        deleted.forEach(firstSeenNanos::remove);
+        return records.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
+                .thenApply(updated -> deleted.size())
+                .recover(StreamException.Deleted.class, deletedMeanwhile -> deleted.size());
+    }
+
+    /**
+     * Deletes the ledgers of a deleted stream that are due.
+     *
+     * @param deletedMillis when the stream was deleted, which starts the deletion delay of its segments
+     * @return a promise of whether all ledgers of the stream are gone
+     */
+    Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
+        return store.readLinearizable(stream, loop).thenCompose(found -> {
+            if (found == null) {
+                return loop.completed(true);
+            }
+            StreamMetadata metadata = found.value();
+            if (metadata.state() != LifeState.DELETING) {
+                throw new IllegalStateException(
+                        "stream %s has a trash node but is not deleted; remove that node".formatted(metadata.name()));
+            }
+            List<GarbageLedger> all = new ArrayList<>(metadata.garbage());
+            metadata.segments().forEach(segment -> all.add(asGarbage(segment, deletedMillis)));
+            LedgerId rewrite = metadata.rewriteLedger();
+            if (rewrite != null) {
+                all.add(new GarbageLedger(rewrite, deletedMillis, true));
+            }
+            List<LedgerId> due = all.stream()
+                    .filter(each -> isDue(each, !metadata.garbage().contains(each) || metadata.hasCheckedTime(each)))
+                    .map(GarbageLedger::ledger)
+                    .toList();
+            return existing(due)
+                    .thenCompose(left -> deleteLedgers(metadata, left, "the stream was deleted")
+                            .thenApply(deleted -> due.size() == all.size() && deleted.containsAll(left)))
+                    .thenApply(purged -> {
+                        if (purged) {
+                            // Not earlier: the metadata still lists deleted ledgers, which must stay due until the last
+                            // one is.
+                            due.forEach(firstSeenNanos::remove);
+                        }
+                        return purged;
+                    });
+        });
+    }
+
+    /** A deleted stream keeps listing the ledgers that earlier rounds have deleted and logged. */
+    private Promise<List<LedgerId>> existing(List<LedgerId> listed) {
+        List<LedgerId> existing = new ArrayList<>();
+        return Async.forEach(
+                        loop,
+                        listed,
+                        1,
+                        ledger -> loop.adopt(ledgers.metadata(ledger)).handle((metadata, failure) -> {
+                            // Other failures recur when the ledger is deleted, and are logged there.
+                            if (failure == null || !(Futures.cause(failure) instanceof LedgerException.NoSuchLedger)) {
+                                existing.add(ledger);
+                            }
+                            return ledger;
+                        }))
+                .thenApply(done -> existing);
+    }
+
+    private GarbageLedger asGarbage(SegmentInfo segment, long deletedMillis) {
+        boolean closedByWriter = segment.ended() && !segment.closedByRecovery();
+        return new GarbageLedger(
+                segment.ledger(), deletedMillis + deletionDelay(closedByWriter).toMillis(), closedByWriter);
+    }
+
+    /** Deletes one ledger after another, and completes with those that are gone. A failure is logged and skipped. */
+    private Promise<Set<LedgerId>> deleteLedgers(StreamMetadata stream, List<LedgerId> garbage, String reason) {
+        Set<LedgerId> deleted = new LinkedHashSet<>();
+        return Async.forEach(
+                        loop,
+                        garbage,
+                        1,
+                        ledger -> loop.adopt(SegmentLedgers.delete(ledgers, stream.id(), ledger, options))
+                                .thenRun(() -> {
+                                    deleted.add(ledger);
+                                    LOG.info(
+                                            "deleted a ledger of stream {}: {} ledger={} stream={}",
+                                            stream.name(),
+                                            reason,
+                                            ledger,
+                                            stream.id());
+                                })
+                                .recoverWith(Exception.class, failure -> {
+                                    LOG.warn(
+                                            "cannot delete an unused ledger, retrying later: {} ledger={}",
+                                            failure.toString(),
+                                            ledger);
+                                    return loop.completed(null);
+                                }))
+                .thenApply(done -> deleted);
+    }
+
+    // ---- deletion delays
+
+    /**
+     * Returns whether a ledger may be deleted. It is due once this process has seen it for the deletion delay, or at
+     * the time stored with it if that is from a checked clock. A fenced ledger must also have been seen for two owner
+     * leases.
+     */
+    private boolean isDue(GarbageLedger garbage, boolean checkedTime) {
+        Duration age = timeSinceFirstSeen(garbage.ledger());
+        Duration delay = deletionDelay(garbage.closed());
+        boolean leasesExpired =
+                garbage.closed() || age.compareTo(settings.ownerLease().multipliedBy(2)) >= 0;
+        boolean timeReached = checkedTime && garbage.notBeforeMillis() <= clock.earliestMillis();
+        return leasesExpired && (timeReached || age.compareTo(delay) >= 0);
+    }
+
+    private Duration deletionDelay(boolean closedByWriter) {
+        return closedByWriter ? settings.readGrace() : settings.fencedDeleteDelay();
+    }
+
+    /** Starts tracking a new ledger. While the table is full, the ledger's time stays at zero. */
+    private Duration timeSinceFirstSeen(LedgerId ledger) {
+        long now = loop.clock().nanos();
+        Long firstSeen = firstSeenNanos.get(ledger);
+        if (firstSeen != null) {
+            return Duration.ofNanos(now - firstSeen);
+        }
+        if (firstSeenNanos.size() == TRACKED_LEDGERS_MAX && nextEviction.expired(loop.clock())) {
+            // Ledgers that are long overdue have presumably been deleted by another process.
+            nextEviction = Deadline.after(loop.clock(), EVICTION_INTERVAL);
+            long ageMaxNanos = 2 * settings.fencedDeleteDelay().toNanos();
+            firstSeenNanos.values().removeIf(seen -> now - seen > ageMaxNanos);
+        }
+        if (firstSeenNanos.size() < TRACKED_LEDGERS_MAX) {
+            firstSeenNanos.put(ledger, now);
+        }
+        return Duration.ZERO;
+    }
+
+    private Deadline deadline() {
+        return Deadline.after(loop.clock(), METADATA_TIMEOUT);
+    }
+}

@@ -1,0 +1,142 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.UpkeepMutations;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the commands that delete records from a stream: truncate and force-close. The {@link Janitor} frees the
+ * space later.
+ *
+ * <p>Thread safety: methods may be called from any thread; their promises complete on the loop.
+ */
+public final class RecordDeletion {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordDeletion.class);
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+
+    private final StreamMetadataStore streams;
+    private final UpkeepMutations mutations;
+    private final ClusterClock clock;
+    private final Loop loop;
+    private final SegmentTimes times;
+    private final TruncationQueue queue;
+
+    public RecordDeletion(
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamMetadataStore streams,
+            UpkeepMutations mutations,
+            ClusterClock clock,
+            Loop loop) {
+        this.streams = streams;
+        this.mutations = mutations;
+        this.clock = clock;
+        this.loop = loop;
+        this.times = new SegmentTimes(clock, loop);
+        this.queue = new TruncationQueue(store, layout, loop);
+    }
+
+    /** Truncates a stream to {@code offset}, which must not be beyond the tail. The clock must be ready. */
+    public Promise<Void> truncate(StreamId stream, long offset) {
+        StreamRecords records = new StreamRecords(streams, stream, loop);
+        return Async.on(loop, () -> records.read(deadline()))
+                .thenCompose(before -> records.change(
+                                mutations.truncate(offset, clock.latestMillis()), deadline(), () -> true)
+                        .thenAccept(after -> logTruncation(before, after, "truncate command")))
+                .thenCompose(done -> enqueue(stream));
+    }
+
+    /**
+     * Checks a truncation by time against wrong clocks. Fails with Invalid if the caller's clock is ahead, because the
+     * caller has probably computed {@code beforeMillis} from it. The clock must be ready.
+     *
+     * @param offset the first offset whose timestamp is at least {@code beforeMillis}
+     * @param callerAheadMillis how far the caller's clock is ahead of the cluster's
+     * @return a promise of {@code offset}, or of a lower one if the timestamps of newer records are too old
+     */
+    public Promise<Long> checkTime(StreamId stream, long beforeMillis, long offset, long callerAheadMillis) {
+        return Async.on(loop, () -> new StreamRecords(streams, stream, loop).read(deadline()))
+                .thenCompose(metadata -> checkTime(metadata, beforeMillis, offset, callerAheadMillis));
+    }
+
+    /** Gives up a segment, as {@link UpkeepMutations#forceClose} describes. The clock must be ready. */
+    public Promise<Void> forceClose(StreamId stream, long seq) {
+        return Async.on(
+                        loop,
+                        () -> new StreamRecords(streams, stream, loop)
+                                .change(UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true))
+                .thenAccept(metadata -> LOG.info(
+                        "gave up the records of {} of stream {}: force-close command stream={}",
+                        metadata.segment(seq),
+                        metadata.name(),
+                        stream));
+    }
+
+    static void logTruncation(StreamMetadata before, StreamMetadata after, String reason) {
+        if (after.head() > before.head()) {
+            LOG.info(
+                    "deleted offsets {} to {} of stream {}: {} stream={}",
+                    before.head(),
+                    after.head() - 1,
+                    after.name(),
+                    reason,
+                    after.id());
+        }
+    }
+
+    private Promise<Long> checkTime(StreamMetadata metadata, long beforeMillis, long offset, long aheadMillis) {
+        if (aheadMillis > CheckedClock.TOLERANCE.toMillis()) {
+            return loop.failed(new StreamException.Invalid(
+                    "cannot truncate stream %s by time: the caller's clock is %s ahead of the cluster; synchronize the clocks, or truncate by offset"
+                            .formatted(metadata.name(), Durations.format(Duration.ofSeconds(aheadMillis / 1_000)))));
+        }
+        return times.limitToOlder(metadata, offset, beforeMillis)
+                .recoverWith(
+                        MetaException.class,
+                        failure -> loop.failed(new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED,
+                                "cannot check the times of stream %s: %s"
+                                        .formatted(metadata.name(), failure.getMessage()),
+                                failure)))
+                .thenApply(limit -> {
+                    if (limit < offset) {
+                        LOG.warn(
+                                "keeping the records of stream {} from offset {} on, which are newer than their timestamps",
+                                metadata.name(),
+                                limit);
+                    }
+                    return limit;
+                });
+    }
+
+    private Promise<Void> enqueue(StreamId stream) {
+        return queue.add(stream).recover(MetaException.class, failure -> {
+            LOG.warn(
+                    "cannot queue a truncated stream; the janitor's next round frees its space: {} stream={}",
+                    failure.getMessage(),
+                    stream);
+            return null;
+        });
+    }
+
+    private Deadline deadline() {
+        return Deadline.after(clock, METADATA_TIMEOUT);
+    }
+}

@@ -1,0 +1,99 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out when the records of segments were really appended, given that their stored times may come from a wrong
+ * clock. The evidence is the creation time of a segment's ledger by the clock of the metadata store.
+ *
+ * <p>Thread safety: belongs to one loop.
+ */
+final class SegmentTimes {
+    private static final long TOLERANCE_MILLIS = CheckedClock.TOLERANCE.toMillis();
+    private static final long FUTURE_MILLIS = Duration.ofSeconds(10).toMillis();
+    private static final int PARALLELISM = 8;
+
+    /** Bounds the number of pages that one update of the metadata replaces. */
+    private static final int CORRECTIONS_MAX = 512;
+
+    private final ClusterClock clock;
+    private final Loop loop;
+
+    SegmentTimes(ClusterClock clock, Loop loop) {
+        this.clock = clock;
+        this.loop = loop;
+    }
+
+    /** Completes with a time of the last append, by segment number, for ended segments with none or a future one. */
+    Promise<Map<Long, Long>> corrections(StreamMetadata stream) {
+        long now = clock.latestMillis();
+        List<SegmentInfo> undated = stream.segments().stream()
+                .filter(SegmentInfo::ended)
+                .filter(segment -> segment.appendedByMillis() == 0 || segment.appendedByMillis() > now + FUTURE_MILLIS)
+                .limit(CORRECTIONS_MAX)
+                .toList();
+        Map<Long, Long> times = new TreeMap<>();
+        return Async.forEach(
+                        loop,
+                        undated,
+                        PARALLELISM,
+                        segment -> clock.ledgerCreatedMillis(segment.ledger(), loop)
+                                .thenAccept(created -> times.put(segment.seq(), appendedBy(segment, created, now))))
+                .thenApply(done -> times);
+    }
+
+    /** The segment has ended, so {@code nowMillis} is always a safe result. */
+    static long appendedBy(SegmentInfo segment, @Nullable Long ledgerCreatedMillis, long nowMillis) {
+        if (segment.appendedByMillis() != 0 || ledgerCreatedMillis == null) {
+            return nowMillis;
+        }
+        long lag = Math.max(0, ledgerCreatedMillis - segment.createdMillis());
+        long lastKnown = Math.max(segment.createdMillis() + lag, segment.maxTimestamp());
+        // A recovering process has its own clock, to which the writer's lag does not apply.
+        long closed = segment.closedByRecovery()
+                ? Math.max(segment.closedMillis(), segment.maxTimestamp() + lag)
+                : segment.closedMillis() + lag;
+        boolean steppedBack = closed < lastKnown - TOLERANCE_MILLIS;
+        return steppedBack ? nowMillis : Math.min(nowMillis, Math.max(closed, lastKnown));
+    }
+
+    /**
+     * Limits a truncation by time. Completes with {@code offset}, or with the start of an earlier segment that was
+     * created after {@code beforeMillis} and so has no older records, whatever their timestamps say.
+     */
+    Promise<Long> limitToOlder(StreamMetadata stream, long offset, long beforeMillis) {
+        List<SegmentInfo> affected = stream.segments().stream()
+                .filter(segment -> segment.state() != SegmentInfo.State.NEXT && segment.startOffset() < offset)
+                .toList();
+        AtomicLong limit = new AtomicLong(offset);
+        return Async.forEach(
+                        loop,
+                        affected,
+                        PARALLELISM,
+                        segment -> clock.ledgerCreatedMillis(segment.ledger(), loop)
+                                .thenAccept(created -> {
+                                    if (isAfter(segment.createdMillis(), beforeMillis)
+                                            || (created != null && isAfter(created, beforeMillis))) {
+                                        limit.accumulateAndGet(segment.startOffset(), Math::min);
+                                    }
+                                }))
+                .thenApply(done -> limit.get());
+    }
+
+    /** A creation time in the future is wrong, and proves nothing. */
+    private boolean isAfter(long createdMillis, long millis) {
+        return createdMillis - TOLERANCE_MILLIS > millis && createdMillis <= clock.latestMillis() + FUTURE_MILLIS;
+    }
+}

@@ -1,0 +1,242 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.namespace.Namespace;
+import io.daybook.sim.SimNode;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One wrong clock deletes nothing early, expires no producer, and does not distort later timestamps. */
+final class ClockSkewTest {
+    private static final Duration AGE = Duration.ofMinutes(30);
+    private static final Duration FAR = Duration.ofDays(400);
+
+    private final StreamWorld world = new StreamWorld(9);
+    private final Metrics bookieMetrics = new Metrics();
+
+    private void step(String machine, Duration by) {
+        if (machine.equals("store")) {
+            world.world.metadata().stepClock(by);
+        } else {
+            world.world.node(machine).clock().step(by);
+        }
+    }
+
+    private void startBookie(String name) {
+        SimNode node = world.world.node(name);
+        ClusterClock.startVoter(
+                node.metaStore(), world.layout().root(), new BookieId(name), node.loop("clock"), bookieMetrics);
+        run(Duration.ofSeconds(5));
+    }
+
+    private long trueMillis() {
+        return world.world.node("observer").clock().millis();
+    }
+
+    private void run(Duration time) {
+        world.world.runFor(time);
+    }
+
+    private Namespace createStream(String process) {
+        Namespace namespace = world.process(process);
+        world.await(namespace.create("s", StreamConfig.DEFAULT.withRetention(Retention.of(AGE))));
+        return namespace;
+    }
+
+    /** Appends one record of producer 7 with a writer of its own. */
+    private AppendResult produce(Namespace namespace, long sequence) {
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        AppendResult result = world.await(writer.append(
+                List.of(LogRecord.of("x")), AppendOptions.DEFAULT.withProducer(new ProducerSequence(7, 0, sequence))));
+        world.await(writer.close());
+        return result;
+    }
+
+    private long head(Namespace namespace) {
+        return world.await(namespace.describe("s")).head();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "writer,1,false", "writer,-1,false", "janitor,1,false", "janitor,-1,false", "store,1,false", "store,-1,false",
+        "writer,1,true", "writer,-1,true", "janitor,1,true", "janitor,-1,true", "store,1,true", "store,-1,true"
+    })
+    void recordsAndProducersExpireOnTime(String machine, int direction, boolean whileRunning) {
+        Duration skew = FAR.multipliedBy(direction);
+        step(machine, whileRunning ? Duration.ZERO : skew);
+        Namespace writer = createStream("writer");
+        world.janitor();
+        run(Duration.ofSeconds(5));
+        step(machine, whileRunning ? skew : Duration.ZERO);
+
+        assertThat(produce(writer, 0).timestamp()).isLessThan(trueMillis() + 5_000);
+        run(Duration.ofMinutes(5));
+        produce(writer, 1);
+        step(machine, skew.negated());
+        run(AGE.minusMinutes(7));
+
+        Namespace other = world.process("other");
+        assertThat(head(other)).isZero();
+        assertThat(produce(other, 1).duplicate()).isTrue();
+        assertThat(produce(other, 2).timestamp()).isCloseTo(trueMillis(), within(5_000L));
+        run(AGE.plusMinutes(2));
+        assertThat(head(other)).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"writer,1", "writer,-1", "store,1", "store,-1", "b1,1", "b1,-1"})
+    void bookiesDecideWhichClockGivesTheTimestamps(String machine, int direction) {
+        step(machine, FAR.multipliedBy(direction));
+        List.of("b1", "b2", "b3").forEach(this::startBookie);
+
+        assertThat(produce(createStream("writer"), 0).timestamp()).isCloseTo(trueMillis(), within(5_000L));
+    }
+
+    @Test
+    void aWriterThatIsAheadExpiresNoProducer() {
+        produce(createStream("a"), 0);
+        step("writer", FAR);
+        Namespace ahead = world.process("writer");
+        StreamWriter writer = world.await(ahead.openWriter("s"));
+        world.await(writer.append(LogRecord.of("x")));
+        world.await(writer.close());
+
+        assertThat(produce(ahead, 0).duplicate()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "operator,-1,false",
+        "operator,-1,true",
+        "janitor,1,false",
+        "janitor,1,true",
+        "store,1,true",
+        "store,-1,true"
+    })
+    void theReadGraceIsNotShortened(String machine, int direction, boolean delete) {
+        Namespace namespace = createStream("a");
+        produce(namespace, 0);
+        produce(namespace, 1);
+        List<Long> written = List.copyOf(world.ledgers.ids());
+        step(machine, FAR.multipliedBy(direction));
+        Namespace operator = world.process("operator");
+        world.janitor();
+
+        world.await(delete ? operator.delete("s") : operator.truncate("s", StartPosition.tail()));
+
+        run(Duration.ofMinutes(4));
+        assertThat(world.ledgers.ids()).containsAll(written);
+        run(Duration.ofMinutes(4));
+        assertThat(world.ledgers.ids()).doesNotContainAnyElementsOf(written);
+    }
+
+    @Test
+    void truncationByTimeIsRefusedOnAMachineThatIsAhead() {
+        Namespace namespace = createStream("a");
+        produce(namespace, 0);
+        step("operator", FAR);
+        Namespace operator = world.process("operator");
+        StartPosition weekAgo = weekBefore(world.world.node("operator").clock().millis());
+
+        assertThatThrownBy(() -> world.await(operator.truncate("s", weekAgo)))
+                .isInstanceOf(StreamException.Invalid.class)
+                .hasMessageContaining("ahead");
+        assertThat(head(namespace)).isZero();
+    }
+
+    @Test
+    void truncationByTimeKeepsNewRecordsWithOldTimestamps() {
+        step("writer", FAR.negated());
+        produce(createStream("writer"), 0);
+
+        assertThat(world.await(world.process("operator").truncate("s", weekBefore(trueMillis())))
+                        .head())
+                .isZero();
+    }
+
+    private static StartPosition weekBefore(long millis) {
+        return StartPosition.time(Instant.ofEpochMilli(millis).minus(Duration.ofDays(7)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 1})
+    void timesThatAnEarlierVersionTookFromAWrongClockAreNotTrusted(int direction) {
+        Namespace namespace = createStream("a");
+        produce(namespace, 0);
+        produce(namespace, 1);
+        long truncatedLedger =
+                world.await(namespace.describe("s")).segments().get(0).ledger();
+        StreamId stream =
+                world.await(namespace.truncate("s", StartPosition.offset(1))).id();
+        long wrong = trueMillis() + direction * FAR.toMillis();
+        edit(stream, stored -> {
+            stored.getGarbageBuilder(0).clearChecked().setNotBeforeMs(wrong);
+            stored.getSegmentsBuilder(0)
+                    .clearAppendedByMs()
+                    .setCreatedMs(wrong)
+                    .setMaxTimestamp(wrong)
+                    .setClosedMs(wrong);
+        });
+
+        world.janitor();
+
+        run(Duration.ofMinutes(4));
+        assertThat(world.ledgers.ids()).contains(truncatedLedger);
+        run(AGE.minusMinutes(5));
+        assertThat(world.ledgers.ids()).doesNotContain(truncatedLedger);
+        assertThat(head(namespace)).isEqualTo(1);
+        run(Duration.ofMinutes(3));
+        assertThat(head(namespace)).isEqualTo(2);
+    }
+
+    private void edit(StreamId stream, Consumer<StreamRecord.Builder> change) {
+        String path = world.layout().stream(stream);
+        StreamRecord.Builder stored =
+                StreamMetadataFormat.parse(world.world.metadata().node(path).data()).toBuilder();
+        change.accept(stored);
+        SimNode node = world.world.node("editor");
+        Loop loop = node.loop("tool");
+        world.await(node.metaStore().cas(path, stored.build().toByteArray(), MetaStore.ANY_VERSION, loop));
+    }
+
+    @Test
+    void skewIsExportedUntilItEnds() {
+        step("b1", Duration.ofSeconds(-90));
+        startBookie("b1");
+        assertThat(bookieMetrics.series()).singleElement().satisfies(series -> {
+            assertThat(series.name()).isEqualTo("daybook.clock.skew.seconds");
+            assertThat(series.value()).isBetween(-90L, -89L);
+        });
+
+        step("b1", Duration.ofSeconds(90));
+        run(Duration.ofMinutes(2));
+
+        assertThat(bookieMetrics.series().get(0).value()).isZero();
+    }
+}

@@ -1,0 +1,58 @@
+package io.daybook.stream.writer;
+
+import io.daybook.base.error.Check;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.SegmentEnding;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.record.TailState;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Recovers the unended segments of a stream that has no owner, without claiming it. A writer that opens the stream
+ * meanwhile is not disturbed: it recovers the same ledgers, with the same result.
+ *
+ * <p>Thread safety: belongs to one loop.
+ */
+public final class OwnerlessRecovery {
+    private final SegmentRecovery recovery;
+    private final List<SegmentEnding> endings = new ArrayList<>();
+    private TailState tail;
+    private long sealedOffset = -1;
+
+    private OwnerlessRecovery(SegmentRecovery recovery, StreamMetadata stream) {
+        TailState known = stream.tail();
+        this.recovery = recovery;
+        this.tail = new TailState(stream.endOfEnded(), known.timestamp(), known.txid(), known.fence());
+    }
+
+    /** Fences and closes the ledgers, and completes with the mutation that records how the segments ended. */
+    public static Promise<Mutation> run(
+            StreamMetadata stream, LedgerClient ledgers, UpkeepMutations mutations, CheckedClock clock, Loop loop) {
+        Check.state(stream.owner() == null, "stream %s has an owner", stream.name());
+        OwnerlessRecovery run = new OwnerlessRecovery(
+                new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream), stream);
+        return Async.forEach(loop, stream.unended(), 1, run::recover)
+                .thenApply(done -> mutations.endAbandoned(
+                        stream.epoch(), run.endings, run.tail, run.sealedOffset, clock.latestMillis()));
+    }
+
+    private Promise<Void> recover(SegmentInfo segment) {
+        return recovery.recover(segment, tail.nextOffset()).thenAccept(found -> {
+            endings.add(found.ending());
+            SegmentRecovery.Tail last = found.last();
+            if (last != null) {
+                tail = last.state();
+                sealedOffset = found.sealedOffset();
+            }
+        });
+    }
+}

@@ -1,0 +1,102 @@
+package io.daybook.stream.writer;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.StreamMetadata;
+import java.time.Duration;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the metadata of an owned stream for the changes that require a roll, because the open segment cannot be
+ * deleted: new limits, and truncation.
+ *
+ * <p>Thread safety: belongs to the stream's loop.
+ */
+final class RetentionWatch {
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration IDLE_INTERVAL = Duration.ofDays(1);
+    private static final Duration TRUNCATION_DELAY_MIN = Duration.ofSeconds(1);
+
+    private final WriterEnvironment env;
+    private final Runnable onNewLimits;
+    private final LongConsumer onTruncated;
+    private final PeriodicTask reads;
+    private final MetaStore.Watch watch;
+
+    private RollLimits limits;
+    private long head;
+    private boolean upToDate;
+    private Loop.@Nullable Timer truncationTimer;
+
+    /**
+     * Starts following the stream.
+     *
+     * @param onTruncated is given a head that has not moved for the read grace. The delay keeps a stream that is
+     *     constantly truncated to its tail from rolling constantly.
+     */
+    RetentionWatch(WriterEnvironment env, StreamMetadata stream, Runnable onNewLimits, LongConsumer onTruncated) {
+        this.env = env;
+        this.onNewLimits = onNewLimits;
+        this.onTruncated = onTruncated;
+        this.limits = RollLimits.of(stream.config());
+        this.head = stream.head();
+        this.reads = new PeriodicTask(
+                env.loop(),
+                "reading the limits of stream " + env.name(),
+                () -> upToDate ? IDLE_INTERVAL : RETRY_INTERVAL,
+                this::read);
+        // The owner's first write, which opens a segment, also reveals any change since the stream was read.
+        this.watch = env.records().watch(reads::trigger);
+    }
+
+    RollLimits limits() {
+        return limits;
+    }
+
+    void close() {
+        reads.close();
+        watch.close();
+        cancelTimer();
+    }
+
+    private Promise<Void> read() {
+        upToDate = false;
+        return env.records()
+                .read(env.deadline(READ_TIMEOUT))
+                .thenAccept(this::apply)
+                // The owner lease reports a stream that is deleted or cannot be read.
+                .recover(StreamException.class, failure -> null);
+    }
+
+    private void apply(StreamMetadata stream) {
+        upToDate = true;
+        if (reads.isClosed()) {
+            return;
+        }
+        if (stream.head() != head) {
+            head = stream.head();
+            cancelTimer();
+            long delayNanos = Math.max(
+                    TRUNCATION_DELAY_MIN.toNanos(),
+                    Deadline.nanos(env.settings().readGrace()));
+            truncationTimer = env.loop().schedule(delayNanos, () -> onTruncated.accept(head));
+        }
+        RollLimits next = RollLimits.of(stream.config());
+        if (!next.equals(limits)) {
+            limits = next;
+            onNewLimits.run();
+        }
+    }
+
+    private void cancelTimer() {
+        if (truncationTimer != null) {
+            truncationTimer.cancel();
+        }
+    }
+}
