@@ -1,6 +1,7 @@
 package io.daybook.proxy.client;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.time.SystemClock;
 import io.daybook.proxy.client.Peers.Peer;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CursorList;
@@ -180,6 +181,7 @@ final class StreamCalls {
                 .setId(id.value())
                 .setBefore(Messages.of(before))
                 .setFixedPositionOnly(true)
+                .setClientTimeMs(SystemClock.INSTANCE.millis())
                 .build();
         return this.<Stream>ask((peer, answer) -> peer.admin()
                         .truncate(request.toBuilder().setStream(name).build(), answer))

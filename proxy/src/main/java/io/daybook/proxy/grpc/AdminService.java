@@ -152,7 +152,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                                 request.getStream(),
                                 request.getId(),
                                 Messages.start(request.getBefore()),
-                                request.getFixedPositionOnly())
+                                request.getFixedPositionOnly(),
+                                request.hasClientTimeMs()
+                                        ? OptionalLong.of(request.getClientTimeMs())
+                                        : OptionalLong.empty())
                         .thenApply(Messages::of));
     }
 

@@ -72,30 +72,45 @@ public final class StreamRequests {
         return open(name, id, nameVersion).thenCompose(stream -> stream.deleteCursor(cursor));
     }
 
+    /** Truncates a stream for a client that does not send its time. */
+    public CompletableFuture<StreamInfo> truncate(
+            String name, long id, StartPosition before, boolean fixedPositionOnly) {
+        return truncate(name, id, before, fixedPositionOnly, OptionalLong.empty());
+    }
+
     /**
      * Truncates a stream.
      *
      * @param fixedPositionOnly whether to answer a position that can move with ConditionFailed and its current offset.
      *     A late duplicate of a request with such a position would delete records that were appended in the meantime.
+     * @param clientMillis the time on the client's clock, which must not be ahead if {@code before} is a time
      */
     public CompletableFuture<StreamInfo> truncate(
-            String name, long id, StartPosition before, boolean fixedPositionOnly) {
-        boolean moves = switch (before.kind()) {
-            case HEAD, OFFSET, TOKEN -> false;
-            case TAIL, LAST, TIME, TXID, CURSOR -> true;
-        };
-        return open(name, id)
-                .thenCompose(stream -> !(moves && fixedPositionOnly)
+            String name, long id, StartPosition before, boolean fixedPositionOnly, OptionalLong clientMillis) {
+        return open(name, id).thenCompose(stream -> switch (before.kind()) {
+            case HEAD, OFFSET, TOKEN -> stream.truncate(before);
+            case TIME ->
+                stream.truncationOffset(before.value(), clientMillis)
+                        .thenCompose(offset -> fixedPositionOnly
+                                ? resolvedTo(offset, name)
+                                : stream.truncate(StartPosition.offset(offset)));
+            case TAIL, LAST, TXID, CURSOR ->
+                !fixedPositionOnly
                         ? stream.truncate(before)
                         : stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
-                                .thenApply(reader -> {
+                                .thenCompose(reader -> {
                                     long offset = reader.offset();
                                     reader.close();
-                                    throw new StreamException.ConditionFailed(
-                                            offset,
-                                            "the position is offset %d of stream %s; send the request again with that offset"
-                                                    .formatted(offset, name));
-                                }));
+                                    return resolvedTo(offset, name);
+                                });
+        });
+    }
+
+    private static CompletableFuture<StreamInfo> resolvedTo(long offset, String name) {
+        return CompletableFuture.failedFuture(new StreamException.ConditionFailed(
+                offset,
+                "the position is offset %d of stream %s; send the request again with that offset"
+                        .formatted(offset, name)));
     }
 
     private CompletableFuture<LogStream> open(String name, long id, OptionalLong nameVersion) {

@@ -22,6 +22,7 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -61,6 +62,23 @@ class ReusedNamesTest {
         assertThat(append(Target.named("s"), "new", FIRST_OF_PRODUCER).duplicate())
                 .isFalse();
         assertThat(texts("s")).containsExactly("new");
+    }
+
+    @Test
+    void truncationByTimeDependsOnTheClockOfTheClientAndNotOfTheProxy() {
+        long now = world.world.node("client").clock().millis();
+        long ahead = now + Duration.ofDays(8).toMillis();
+        StartPosition soon = StartPosition.time(Instant.ofEpochMilli(now + 1_000));
+
+        assertThatThrownBy(() -> world.await(requests.truncate("s", id, soon, true, OptionalLong.of(ahead))))
+                .isInstanceOf(StreamException.Invalid.class)
+                .hasMessageContaining("ahead");
+        assertThat(texts("s")).containsExactly("old");
+
+        world.world.node(PROXY).clock().step(Duration.ofDays(8));
+        assertThat(world.await(requests.truncate("s", id, soon, false, OptionalLong.of(now)))
+                        .head())
+                .isEqualTo(1);
     }
 
     @Test
