@@ -20,7 +20,9 @@ import picocli.CommandLine.Option;
             ClusterCommand.Upkeep.class,
             AuditCommand.class,
             OperationsCommand.class,
-            RepairCommand.class
+            RepairCommand.class,
+            RestoreReportCommand.class,
+            ResumeGcCommand.class
         })
 final class ClusterCommand extends Group {
 

@@ -148,7 +148,12 @@ final class InspectIdentity implements Callable<Integer> {
         } catch (CompletionException failure) {
             Throwable cause = Futures.cause(failure);
             if (cause instanceof ReadOnlyStore.WouldChange) {
-                return new Verdict(true, "a start makes a new bookie of these directories");
+                boolean used = Files.exists(Layout.heartbeat(bookie.layout().data()));
+                return new Verdict(
+                        true,
+                        used
+                                ? "a start writes the identity of these directories to the metadata"
+                                : "a start makes a new bookie of these directories");
             }
             if (cause instanceof BookieException.Refused refusal) {
                 return new Verdict(false, IdentityReport.sentence(refusal, spec));

@@ -1,8 +1,14 @@
 package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.metadata.LedgerRanges;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.RestoreReports;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,6 +17,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -65,6 +74,36 @@ class ClusterCommandsTest {
             run("ledger", command, "4711").refused(ExitCode.NOT_FOUND, "4711");
         }
         run("ledger", "delete", "4711", "--yes").refused(ExitCode.NOT_FOUND, "4711");
+    }
+
+    @Test
+    void listsWhatRestoredMetadataLacksAndResumesCollection() {
+        assertThat(run("cluster", "restore-report", "-o", "json").fine(1).lines())
+                .isEmpty();
+        try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
+            RestoreReports reports = new RestoreReports(connection.store(), connection.layout());
+            BookieId down = new BookieId("down");
+            SortedMap<RestoreReport.Reason, LedgerRanges> missing = new TreeMap<>();
+            missing.put(RestoreReport.Reason.MISSING, LedgerRanges.of(new TreeSet<>(List.of(3L, 4L, 5L, 9L))));
+            reports.stopCollection(down, connection.loop()).join();
+            reports.publish(new RestoreReport(down, true, missing), connection.loop())
+                    .join();
+
+            Ran report = run("cluster", "restore-report");
+            assertThat(report.code()).isEqualTo(ExitCode.PROBLEMS);
+            assertThat(report.text()).containsPattern("down +missing +4 +3-5,9");
+            assertThat(run("cluster", "resume-gc").code()).isEqualTo(ExitCode.USAGE);
+            assertThat(run("cluster", "resume-gc", "--dry-run", "-o", "json")
+                            .fine(1)
+                            .text())
+                    .contains("\"3-5,9\"");
+            assertThat(reports.collectionStopped(connection.loop()).join()).isTrue();
+
+            // The running bookies add their own reports, which makes an earlier attempt fail.
+            await().until(() -> run("cluster", "resume-gc", "--yes").code() == ExitCode.OK);
+
+            assertThat(reports.collectionStopped(connection.loop()).join()).isFalse();
+        }
     }
 
     @Test

@@ -21,6 +21,7 @@ import java.util.List;
  *             journal-0000000007.new      being made; no record was ever written to it
  *             journal-0000000003.damaged  kept for salvage
  *   data/     LOCK, current/VERSION, current/IDENTITY
+ *             current/HEARTBEAT           the last heartbeat, which reveals restored metadata
  *             entries/                    entry logs: entries-000000000001.log
  *             index/                      what can be rebuilt from entry logs and journal
  * </pre>
@@ -105,6 +106,11 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
     /** Incarnation and random id of {@code directory}. */
     public static Path identity(Path directory) {
         return directory.resolve("current").resolve("IDENTITY");
+    }
+
+    /** The last heartbeat that the bookie wrote to the metadata store. */
+    public static Path heartbeat(Path directory) {
+        return directory.resolve("current").resolve("HEARTBEAT");
     }
 
     /** Exists where the bookie was made since others are served in clear only if the configuration says so. */

@@ -1,17 +1,18 @@
 package io.daybook.bookie.gc;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.protocol.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.BooleanSupplier;
 
 /**
  * Finds ledgers of this bookie that were deleted without a tombstone, as stock clients do.
@@ -20,14 +21,16 @@ import org.slf4j.LoggerFactory;
  * ledger is missing in it again after {@link GcConfig#absenceConfirmation}; and a read of its record that cannot be stale finds none. Belongs to its loop.
  */
 final class AbsenceScan {
-    private static final Logger LOG = LoggerFactory.getLogger(AbsenceScan.class);
     private static final int PAGE = 10_000; // ledgers
 
     private final TieredEntryStore store;
     private final LedgerMetadataStore records;
     private final LocalLedgers ledgers;
     private final Duration confirmation;
+    private final BooleanSupplier permitted;
     private final Loop loop;
+    private final DeletionLog log =
+            new DeletionLog("they have been missing from the metadata for bookie.gc.absence-confirmation");
     private final TreeMap<Long, Long> missing = new TreeMap<>(); // ledgers, since when (ns)
 
     AbsenceScan(
@@ -35,7 +38,9 @@ final class AbsenceScan {
             LedgerMetadataStore records,
             LocalLedgers ledgers,
             Duration confirmation,
+            BooleanSupplier permitted,
             Loop loop) {
+        this.permitted = permitted;
         this.store = store;
         this.records = records;
         this.ledgers = ledgers;
@@ -47,7 +52,8 @@ final class AbsenceScan {
     Promise<Void> run() {
         return local(-1, new ArrayList<>())
                 .thenCompose(here -> records.list(loop).thenApply(listed -> compare(here, listed)))
-                .thenCompose(gone -> confirm(gone, 0));
+                .thenCompose(gone -> Async.forEachWhile(loop, gone, 1, permitted, this::confirm))
+                .whenComplete((done, failure) -> log.endRound());
     }
 
     private Promise<long[]> local(long after, List<long[]> pages) {
@@ -61,7 +67,7 @@ final class AbsenceScan {
     }
 
     /** Notes what is missing, and returns what has been for long enough. Both lists ascend. */
-    private long[] compare(long[] here, long[] listed) {
+    private List<Long> compare(long[] here, long[] listed) {
         long now = loop.clock().nanos();
         TreeMap<Long, Long> still = new TreeMap<>();
         int at = 0;
@@ -77,24 +83,23 @@ final class AbsenceScan {
         missing.putAll(still);
         return missing.entrySet().stream()
                 .filter(each -> now - each.getValue() >= confirmation.toNanos())
-                .mapToLong(each -> each.getKey())
-                .toArray();
+                .map(each -> each.getKey())
+                .toList();
     }
 
-    private Promise<Void> confirm(long[] gone, int from) {
-        if (from == gone.length) {
-            return loop.completed(null);
-        }
-        long id = gone[from];
+    private Promise<Void> confirm(long id) {
         return records.readLinearizable(new LedgerId(id), loop)
-                .thenCompose(record -> record != null ? loop.<Void>completed(null) : delete(id))
-                .thenCompose(done -> confirm(gone, from + 1));
+                .thenCompose(record -> record == null && permitted.getAsBoolean() ? delete(id) : loop.completed(null));
     }
 
+    /** A ledger that cannot be deleted now is found again by the next scan. */
     private Promise<Void> delete(long id) {
-        Promise<Void> told = loop.promise();
-        LOG.debug("a ledger is in no list of the cluster any more, and its entries are deleted ledger={}", id);
-        ledgers.markDeleted(id, status -> loop.execute(() -> told.complete(null))); // if it could not be: the next scan
-        return told;
+        Promise<Status> deleted = loop.promise();
+        ledgers.markDeleted(id, deleted::complete);
+        return deleted.thenAccept(status -> {
+            if (status == Status.OK) {
+                log.deleted(id);
+            }
+        });
     }
 }

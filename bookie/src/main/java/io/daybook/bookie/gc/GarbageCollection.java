@@ -8,6 +8,7 @@ import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.Tombstones;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ public final class GarbageCollection {
     private final Loop loop;
     private final GcMetrics metrics;
 
+    private BooleanSupplier permitted = () -> true;
     private long sweptNanos; // when the last look began
     private boolean swept;
     private long scannedNanos; // when the last scan for ledgers that are merely missing began
@@ -65,10 +67,20 @@ public final class GarbageCollection {
             Metrics metrics) {
         this.config = config;
         this.store = store;
-        this.sweep = new TombstoneSweep(tombstones, records, ledgers, loop);
-        this.scan = new AbsenceScan(store, records, ledgers, config.absenceConfirmation(), loop);
+        this.sweep = new TombstoneSweep(tombstones, records, ledgers, this::mayDelete, loop);
+        this.scan = new AbsenceScan(store, records, ledgers, config.absenceConfirmation(), this::mayDelete, loop);
         this.loop = loop;
         this.metrics = new GcMetrics(metrics);
+    }
+
+    /** Deletes ledgers only while {@code watch} permits it. Entry logs are compacted regardless. */
+    public void obey(RestoreWatch watch) {
+        permitted = watch::permitsDeletion;
+        watch.onStopOrResume(sweep::forgetVersions);
+    }
+
+    private boolean mayDelete() {
+        return permitted.getAsBoolean();
     }
 
     /** Begins. The first look comes soon: there may be deletions that nobody heard of while the bookie was down. */
@@ -145,7 +157,7 @@ public final class GarbageCollection {
 
     private Promise<Void> scan() {
         long now = loop.clock().nanos();
-        if (!scanDue && now - scannedNanos < config.every().toNanos()) {
+        if (!mayDelete() || (!scanDue && now - scannedNanos < config.every().toNanos())) {
             return loop.completed(null);
         }
         scanDue = false;

@@ -15,6 +15,7 @@ import io.daybook.ledger.protocol.Status;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +47,7 @@ public final class MovedCopies {
     private long[] page = {};
     private int at; // in the page
     private long roundNanos; // when the next one may begin
-    private int dropped; // in this round
+    private BooleanSupplier permitted = () -> true;
     private boolean hurried;
     private boolean suspended;
     private boolean closed;
@@ -70,6 +71,11 @@ public final class MovedCopies {
         this.self = self;
         this.confirmation = confirmation;
         this.loop = loop;
+    }
+
+    /** Drops copies only while {@code watch} permits it. */
+    public void obey(RestoreWatch watch) {
+        permitted = watch::permitsDeletion;
     }
 
     public void start() {
@@ -119,7 +125,7 @@ public final class MovedCopies {
     }
 
     private void step() {
-        if (suspended) {
+        if (suspended || !permitted.getAsBoolean()) {
             later();
             return;
         }
@@ -149,10 +155,6 @@ public final class MovedCopies {
             return loop.completed(null);
         }
         if (over) {
-            if (dropped > 0) {
-                LOG.info("{} ledgers whose copies are on other bookies now were dropped here", dropped);
-                dropped = 0;
-            }
             roundNanos = now + confirmation.toNanos();
         }
         return store.ledgers(over ? -1 : page[PAGE - 1], PAGE, loop).thenAccept(next -> {
@@ -193,8 +195,9 @@ public final class MovedCopies {
     private Promise<Void> dropLocked(LedgerId ledger) {
         return marks.read(ledger, loop)
                 .thenCompose(mark -> records.readLinearizable(ledger, loop)
-                        .thenCompose(record ->
-                                mark == null && isElsewhere(record) ? forget(ledger) : loop.<Void>completed(null)));
+                        .thenCompose(record -> mark == null && isElsewhere(record) && permitted.getAsBoolean()
+                                ? forget(ledger)
+                                : loop.<Void>completed(null)));
     }
 
     private Promise<Void> forget(LedgerId ledger) {
@@ -203,7 +206,9 @@ public final class MovedCopies {
                 ledger.value(),
                 status -> loop.execute(() -> {
                     if (status == Status.OK) {
-                        dropped++;
+                        LOG.info(
+                                "deleted the entries of a ledger because its copies are on other bookies now: ledger={}",
+                                ledger);
                     }
                     told.complete(null); // if it could not be: the next round
                 }));

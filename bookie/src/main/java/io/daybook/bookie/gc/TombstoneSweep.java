@@ -8,6 +8,7 @@ import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.Tombstones;
 import io.daybook.ledger.protocol.Status;
 import java.util.Arrays;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,7 +26,9 @@ final class TombstoneSweep {
     private final Tombstones tombstones;
     private final LedgerMetadataStore records;
     private final LocalLedgers ledgers;
+    private final BooleanSupplier permitted;
     private final Loop loop;
+    private final DeletionLog log = new DeletionLog("a client deleted them");
     private final int[] seen = new int[Tombstones.SLICES]; // version when a slice was last read
 
     private @Nullable Promise<Void> running;
@@ -33,7 +36,13 @@ final class TombstoneSweep {
     private int underWay;
     private boolean closed;
 
-    TombstoneSweep(Tombstones tombstones, LedgerMetadataStore records, LocalLedgers ledgers, Loop loop) {
+    TombstoneSweep(
+            Tombstones tombstones,
+            LedgerMetadataStore records,
+            LocalLedgers ledgers,
+            BooleanSupplier permitted,
+            Loop loop) {
+        this.permitted = permitted;
         this.tombstones = tombstones;
         this.records = records;
         this.ledgers = ledgers;
@@ -54,17 +63,23 @@ final class TombstoneSweep {
         return started;
     }
 
+    /** Makes the next look read all slices: their versions repeat after the metadata was restored. */
+    void forgetVersions() {
+        Arrays.fill(seen, -1);
+    }
+
     void close() {
         closed = true;
     }
 
     private void go(Promise<Void> run) {
-        while (underWay < UNDER_WAY_MAX && next < Tombstones.SLICES && !closed) {
+        while (underWay < UNDER_WAY_MAX && next < Tombstones.SLICES && !closed && permitted.getAsBoolean()) {
             underWay++;
             look(next++, run);
         }
         if (underWay == 0) {
             running = null;
+            log.endRound();
             run.complete(null);
         }
     }
@@ -121,12 +136,16 @@ final class TombstoneSweep {
             } else if (failure != null) {
                 LOG.warn("the deletion of a ledger could not be looked up, trying again later ledger={}", id, failure);
                 next.accept(false);
+            } else if (!permitted.getAsBoolean()) {
+                next.accept(false);
             } else {
                 ledgers.markDeleted(
                         id,
                         status -> loop.execute(() -> {
                             boolean done = status == Status.OK || status == Status.NO_SUCH_LEDGER;
-                            if (!done) {
+                            if (status == Status.OK) {
+                                log.deleted(id);
+                            } else if (!done) {
                                 LOG.warn(
                                         "the deletion of a ledger could not be noted, trying again later ledger={} answer={}",
                                         id,

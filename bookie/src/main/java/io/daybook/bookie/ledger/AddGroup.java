@@ -72,6 +72,11 @@ public abstract class AddGroup implements DurableLog.Completion {
     /** So ended {@code number} entries from the one at {@code from} on; OK only if they are durable with their ledger's key (R16). */
     protected abstract void answered(int from, int number, Status status);
 
+    /** Identifies the connection of the request; see {@link LedgerGuard}. Null if it has none. */
+    protected @Nullable Object connection() {
+        return null;
+    }
+
     /** Nothing is done with the entries before a question is answered that leaves this process. */
     protected void waits() {}
 
@@ -164,6 +169,11 @@ public abstract class AddGroup implements DurableLog.Completion {
             @Override
             protected void answered(int from, int number, Status status) {
                 AddGroup.this.answered(index, 1, status);
+            }
+
+            @Override
+            protected @Nullable Object connection() {
+                return AddGroup.this.connection();
             }
         };
     }

@@ -52,9 +52,10 @@ final class Adds {
         Status refusal = ledger.refusal(group);
         if (refusal != null) {
             group.refuse(refusal);
-        } else if (!ledger.hasKey()) {
+        } else if (!ledger.admits(group.connection(), !group.recovery)) {
             group.waits();
-            ledger.firstRequests().askAdd(group.key, group.recovery, () -> begin(ledger, group), group::refuse);
+            ledger.firstRequests()
+                    .askAdd(group.key, group.recovery, group.connection(), () -> begin(ledger, group), group::refuse);
         } else if (newAndInOrder(ledger, group)) {
             put(ledger, group);
         } else if (!group.single()) {

@@ -1,6 +1,7 @@
 package io.daybook.bookie.ledger;
 
 import io.daybook.ledger.protocol.Status;
+import org.jspecify.annotations.Nullable;
 
 /** Told how far a fence is, on the ledger's loop: either refused, or set and later durable. */
 public interface FenceAnswer {
@@ -13,4 +14,9 @@ public interface FenceAnswer {
 
     /** After {@link #set}: OK once the fence is durable; only then may anything be answered (R24). */
     void durable(Status status);
+
+    /** Identifies the connection of the request; see {@link LedgerGuard}. Null if it has none. */
+    default @Nullable Object connection() {
+        return null;
+    }
 }

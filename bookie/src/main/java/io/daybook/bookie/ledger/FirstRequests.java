@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Requests that would make the first record of a ledger here: they wait together for one look at its metadata (R65a). */
+/**
+ * Requests that wait together for one lookup of a ledger's metadata: those that would create the ledger on this bookie
+ * (R65a), and the first adds and fences of each connection (see {@link LedgerGuard}).
+ */
 final class FirstRequests {
     private static final Logger LOG = LoggerFactory.getLogger(FirstRequests.class);
     private static final int WAITING_MAX = 10_000;
@@ -27,13 +30,18 @@ final class FirstRequests {
     }
 
     /** Lets an add go on once metadata confirms it, when the ledger has a key, or refuses it. */
-    void askAdd(byte[] key, boolean recovery, Runnable go, StatusAnswer refused) {
-        ask(new Request(key, true, !recovery, go, refused));
+    void askAdd(byte[] key, boolean recovery, @Nullable Object connection, Runnable go, StatusAnswer refused) {
+        ask(new Request(key, true, !recovery, connection, go, refused));
     }
 
-    /** The same for a fence or an explicit last confirmed id. */
+    /** The same for a fence. */
+    void askFence(byte[] key, @Nullable Object connection, Runnable go, StatusAnswer refused) {
+        ask(new Request(key, false, false, connection, go, refused));
+    }
+
+    /** The same for a request that only needs the ledger to have a key. */
     void askOther(byte[] key, Runnable go, StatusAnswer refused) {
-        ask(new Request(key, false, false, go, refused));
+        ask(new Request(key, false, false, null, go, refused));
     }
 
     private void ask(Request request) {
@@ -45,28 +53,30 @@ final class FirstRequests {
         if (!reading) {
             reading = true;
             ledger.began();
-            Futures.whenDone(lookup.read(ledger.id(), loop), loop, this::answered);
+            long epoch = ledger.guardEpoch();
+            Futures.whenDone(lookup.read(ledger.id(), loop), loop, (facts, failure) -> answered(epoch, facts, failure));
         }
     }
 
-    private void answered(LedgerLookup.@Nullable Facts facts, @Nullable Throwable failure) {
+    private void answered(long epoch, LedgerLookup.@Nullable Facts facts, @Nullable Throwable failure) {
         reading = false;
         ArrayDeque<Request> asked = waiting;
         waiting = new ArrayDeque<>();
         if (failure != null) {
-            LOG.warn(
-                    "metadata could not be asked, requests to a new ledger are refused ledger={}",
-                    ledger.id(),
-                    failure);
+            LOG.warn("metadata could not be asked, requests that need it are refused ledger={}", ledger.id(), failure);
         }
+        boolean reused = facts != null && ledger.compare(facts.creationToken());
         for (Request request : asked) {
             Status verdict = failure != null ? Status.IO_ERROR : request.judge(facts);
-            if (verdict == Status.OK && facts != null) {
-                ledger.adopt(request.key, facts.digest());
+            if (reused) {
+                request.go.run();
+            } else if (verdict == Status.OK && facts != null) {
+                ledger.adopt(request.key, facts);
+                ledger.admit(request.connection, request.normalAdd, epoch);
                 request.go.run();
             } else {
                 if (verdict == Status.NO_SUCH_LEDGER || verdict == Status.UNAUTHORIZED) {
-                    LOG.warn("a request to a new ledger was refused ledger={} answer={}", ledger.id(), verdict);
+                    LOG.warn("a request was refused after a metadata lookup ledger={} answer={}", ledger.id(), verdict);
                 }
                 request.refused.done(verdict);
             }
@@ -74,7 +84,13 @@ final class FirstRequests {
         ledger.ended();
     }
 
-    private record Request(byte[] key, boolean add, boolean normalAdd, Runnable go, StatusAnswer refused) {
+    private record Request(
+            byte[] key,
+            boolean add,
+            boolean normalAdd,
+            @Nullable Object connection,
+            Runnable go,
+            StatusAnswer refused) {
 
         Status judge(LedgerLookup.@Nullable Facts facts) {
             if (facts == null) {

@@ -54,6 +54,11 @@ public final class HostedLedger {
     private @Nullable Set<LongPolls.Poll> polls; // null until the first wait
     private @Nullable FirstRequests firstRequests; // null until a request came for a ledger without key
 
+    // The connections that a lookup has admitted, and the guard's epoch at that time.
+    private @Nullable Object writerConnection;
+    private @Nullable Object recoveryConnection;
+    private long admittedEpoch;
+
     private @Nullable Backlog backlog = new Backlog(); // null once the ledger is loaded
     private int pending; // steps under way that will come back to this object
     private boolean dropped; // no longer in charge
@@ -108,8 +113,47 @@ public final class HostedLedger {
 
     // ---- key
 
-    boolean hasKey() {
-        return key != null;
+    /** Whether a connection may add or fence without a lookup in metadata. */
+    boolean admits(@Nullable Object connection, boolean normalAdd) {
+        LedgerGuard guard = services.guard();
+        if (key == null
+                || guard == null
+                || connection == null
+                || !services.lookup().asksMetadata()) {
+            return key != null;
+        }
+        return admittedEpoch == guard.epoch() && connection.equals(normalAdd ? writerConnection : recoveryConnection);
+    }
+
+    /** Admits a connection after a lookup that started in {@code epoch}. */
+    void admit(@Nullable Object connection, boolean normalAdd, long epoch) {
+        if (epoch != admittedEpoch) {
+            admittedEpoch = epoch;
+            writerConnection = null;
+            recoveryConnection = null;
+        }
+        if (normalAdd) {
+            writerConnection = connection;
+        } else {
+            recoveryConnection = connection;
+        }
+    }
+
+    long guardEpoch() {
+        LedgerGuard guard = services.guard();
+        return guard == null ? 0 : guard.epoch();
+    }
+
+    /** Compares the stored ledger with the creation token in metadata, and returns whether its id is reused. */
+    boolean compare(long metadataToken) {
+        LedgerGuard guard = services.guard();
+        return guard != null && key != null && guard.compare(id, key.creationToken(), metadataToken);
+    }
+
+    /** Whether the stored entries belong to an earlier ledger with this id. */
+    private boolean reused() {
+        LedgerGuard guard = services.guard();
+        return guard != null && key != null && guard.isReused(id, key.creationToken());
     }
 
     /** Whether {@code askersKey} is the ledger's, compared in constant time (R115). */
@@ -139,12 +183,16 @@ public final class HostedLedger {
     }
 
     /** Takes the first key that may have the ledger; later ones are compared with it. */
-    void adopt(byte[] askersKey, @Nullable DigestType ofEntries) {
+    void adopt(byte[] askersKey, LedgerLookup.Facts facts) {
         if (key == null) {
-            key = KeyRecord.of(id, askersKey, ofEntries);
-            digest = ofEntries;
+            key = KeyRecord.of(id, askersKey, facts.digest()).withCreationToken(facts.creationToken());
+            digest = facts.digest();
             knownKey = registry.shared(askersKey);
             saveState();
+            LedgerGuard guard = services.guard();
+            if (guard != null) {
+                guard.adopted(id);
+            }
         }
     }
 
@@ -173,8 +221,15 @@ public final class HostedLedger {
             answer.refused(Status.NO_SUCH_LEDGER);
             return;
         }
-        if (key == null) {
-            firstRequests().askOther(askersKey, () -> fenceNow(askersKey, answer), answer::refused);
+        if (reused()) {
+            // The new ledger is as good as fenced, because no add is accepted for it.
+            answer.set(this);
+            answer.durable(Status.OK);
+            return;
+        }
+        if (!admits(answer.connection(), false)) {
+            firstRequests()
+                    .askFence(askersKey, answer.connection(), () -> fenceNow(askersKey, answer), answer::refused);
             return;
         }
         if (!opens(askersKey)) {
@@ -231,6 +286,7 @@ public final class HostedLedger {
             keyFact = new DurableFact(false);
             lastEntry = -1;
             maxLac = -1;
+            explicitLac = null;
             suspect = false;
             fenced = false;
             fenceFact = new DurableFact(false);
@@ -316,11 +372,15 @@ public final class HostedLedger {
 
     /** Highest last confirmed id known here (R30), −1 if none. */
     public long maxLac() {
-        return maxLac;
+        return reused() ? -1 : maxLac;
     }
 
     /** The packet of the highest explicit last confirmed id, null if none came; not to be changed. */
     public byte @Nullable [] lacPacket() {
+        return reused() ? null : storedLacPacket();
+    }
+
+    private byte @Nullable [] storedLacPacket() {
         return explicitLac == null ? null : explicitLac.packet();
     }
 
@@ -336,7 +396,7 @@ public final class HostedLedger {
 
     /** Whether requests that need the ledger are told that there is none. */
     boolean absent() {
-        return deleted || !known();
+        return deleted || !known() || reused();
     }
 
     /** Why a group must not get in at this moment, whatever its entries are; null if it may (R14). */
@@ -347,6 +407,9 @@ public final class HostedLedger {
         }
         if (deleted) {
             return Status.FENCED; // recovery adds, too (R65)
+        }
+        if (reused()) {
+            return Status.UNKNOWN_STATE; // The writer replaces this bookie.
         }
         if (key != null && !opens(group.key)) {
             return Status.UNAUTHORIZED;
@@ -399,7 +462,7 @@ public final class HostedLedger {
     }
 
     private void writeLacNow(byte[] askersKey, long lac, byte[] packet, StatusAnswer answer, ExplicitLac.Queue queue) {
-        if (deleted) {
+        if (deleted || reused()) {
             answer.done(Status.NO_SUCH_LEDGER);
         } else if (services.gate().readOnly()) {
             answer.done(Status.READ_ONLY);
@@ -422,7 +485,7 @@ public final class HostedLedger {
     /** Appends the highest explicit last confirmed id for those who wait for it to be durable. */
     void appendLac() {
         ExplicitLac highest = explicitLac;
-        byte[] packet = lacPacket();
+        byte[] packet = storedLacPacket();
         if (highest != null && packet != null) {
             appendKey();
             StatusAnswer answers = highest.begin();
@@ -445,7 +508,12 @@ public final class HostedLedger {
         StoredLedger state = deleted
                 ? new StoredLedger(StoredLedger.tombstone(), fenced, false, null, -1, -1)
                 : new StoredLedger(
-                        record == null ? null : record.encoded(), fenced, suspect, lacPacket(), lastEntry, maxLac);
+                        record == null ? null : record.encoded(),
+                        fenced,
+                        suspect,
+                        storedLacPacket(),
+                        lastEntry,
+                        maxLac);
         services.store().putState(id, state, loop);
     }
 

@@ -14,12 +14,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param digest the ledger's digest type, null if nobody looked
  * @param verifier hash of ledger id and key; not to be changed
+ * @param creationToken the token in the ledger's metadata; 0 if unknown
  */
-public record KeyRecord(@Nullable DigestType digest, byte[] verifier) {
+public record KeyRecord(@Nullable DigestType digest, byte[] verifier, long creationToken) {
     private static final byte FORMAT = 1;
+    private static final byte FORMAT_WITH_TOKEN = 3; // 2 marks a deleted ledger
     private static final int VERIFIER_SIZE = 32;
     private static final int SIZE = 2 + VERIFIER_SIZE;
     private static final byte[] PREFIX = "daybook ledger key".getBytes(StandardCharsets.US_ASCII);
+
+    /** Creates a record without a creation token. */
+    public KeyRecord(@Nullable DigestType digest, byte[] verifier) {
+        this(digest, verifier, 0);
+    }
+
+    /** Returns a copy with the given creation token. */
+    public KeyRecord withCreationToken(long token) {
+        return new KeyRecord(digest, verifier, token);
+    }
 
     /** The record of {@code key}, which is only looked at. */
     public static KeyRecord of(long ledgerId, byte[] key, @Nullable DigestType digest) {
@@ -28,7 +40,8 @@ public record KeyRecord(@Nullable DigestType digest, byte[] verifier) {
 
     /** Reads what {@link #encoded} wrote; throws {@link BookieException.Damaged} for anything else. */
     public static KeyRecord decode(long ledgerId, byte[] bytes) {
-        if (bytes.length != SIZE || bytes[0] != FORMAT) {
+        boolean hasToken = bytes.length == SIZE + Long.BYTES && bytes[0] == FORMAT_WITH_TOKEN;
+        if (!hasToken && (bytes.length != SIZE || bytes[0] != FORMAT)) {
             throw new BookieException.Damaged(
                     "the key record of ledger %d is not one: %d bytes; restore this bookie from its peers"
                             .formatted(ledgerId, bytes.length),
@@ -36,15 +49,19 @@ public record KeyRecord(@Nullable DigestType digest, byte[] verifier) {
         }
         byte[] verifier = new byte[VERIFIER_SIZE];
         System.arraycopy(bytes, 2, verifier, 0, VERIFIER_SIZE);
-        return new KeyRecord(digestOf(ledgerId, bytes[1]), verifier);
+        return new KeyRecord(
+                digestOf(ledgerId, bytes[1]),
+                verifier,
+                hasToken ? ByteBuffer.wrap(bytes).getLong(SIZE) : 0);
     }
 
     public byte[] encoded() {
-        return ByteBuffer.allocate(SIZE)
-                .put(FORMAT)
+        boolean hasToken = creationToken != 0;
+        ByteBuffer bytes = ByteBuffer.allocate(hasToken ? SIZE + Long.BYTES : SIZE)
+                .put(hasToken ? FORMAT_WITH_TOKEN : FORMAT)
                 .put((byte) (digest == null ? 0 : digest.number()))
-                .put(verifier)
-                .array();
+                .put(verifier);
+        return (hasToken ? bytes.putLong(creationToken) : bytes).array();
     }
 
     /** Whether {@code key} is the ledger's, compared in constant time. */
@@ -81,6 +98,7 @@ public record KeyRecord(@Nullable DigestType digest, byte[] verifier) {
     public boolean equals(Object other) {
         return other instanceof KeyRecord that
                 && that.digest == digest
+                && that.creationToken == creationToken
                 && MessageDigest.isEqual(that.verifier, verifier);
     }
 

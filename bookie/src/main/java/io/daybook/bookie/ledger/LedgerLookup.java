@@ -54,19 +54,27 @@ public interface LedgerLookup {
      * @param here whether the last fragment names this bookie
      * @param masterKey access key made from the record's password; null if unknown
      * @param digest how entries are protected; null if unknown
+     * @param creationToken distinguishes the ledger from others with the same id; 0 if unknown
      */
     record Facts(
             boolean open,
             boolean here,
             byte @Nullable [] masterKey,
-            @Nullable DigestType digest) {
+            @Nullable DigestType digest,
+            long creationToken) {
+
+        /** Creates facts without a creation token. */
+        public Facts(boolean open, boolean here, byte @Nullable [] masterKey, @Nullable DigestType digest) {
+            this(open, here, masterKey, digest, 0);
+        }
 
         private static Facts of(LedgerMetadata record, BookieId self) {
             return new Facts(
                     record.state() == LedgerState.OPEN,
                     record.lastFragment().bookies().contains(self),
                     record.hasPassword() ? LedgerKeys.masterKey(record.password()) : null,
-                    record.hasPassword() ? record.digestType() : null);
+                    record.hasPassword() ? record.digestType() : null,
+                    record.creationToken());
         }
     }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class DirectoryFiles {
     private static final int FILE_BYTES_MAX = 1 << 20;
     private static final Set<String> NOT_DATA = Set.of("LOCK", "current", "lost+found");
-    private static final Set<String> OF_IDENTITY = Set.of("VERSION", "IDENTITY", "NO-PLAINTEXT");
+    private static final Set<String> OF_IDENTITY = Set.of("VERSION", "IDENTITY", "NO-PLAINTEXT", "HEARTBEAT");
 
     private final Disk disk;
     private final Path directory;

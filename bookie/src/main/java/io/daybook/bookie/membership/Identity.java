@@ -82,6 +82,11 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
         return new IdentityRaise(this, places).begin();
     }
 
+    /** Writes this identity back to metadata that was restored from a backup, unless it is current there. */
+    public Promise<Void> restore(Places places) {
+        return new IdentityRestore(bookie, directories, places).restore(incarnation);
+    }
+
     /** Makes the incarnation greater, durably: in each directory first, then in the metadata store. */
     public Promise<Identity> raise(Places places) {
         return new IdentityRaise(this, places).raise(false);

@@ -81,7 +81,8 @@ final class IdentityCheck {
     Promise<Identity> run() {
         Promise<Boolean> begun = loop.promise(); // completed last, so that all steps run on the loop
         Promise<Identity> result = begun.thenCompose(yes -> look())
-                .thenCompose(looked -> nodes.read())
+                .thenCompose(looked -> new IdentityRestore(bookie, layout, places).run())
+                .thenCompose(restored -> nodes.read())
                 .thenCompose(known -> {
                     stored = known;
                     return readOrders(known).thenCompose(read -> judge(known));

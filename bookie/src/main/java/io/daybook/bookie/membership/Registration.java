@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,7 @@ public final class Registration {
     private final BookieRegistry registry;
     private final MetaStore store;
     private final EarlierRegistration earlier;
+    private final Supplier<Promise<Void>> precondition;
     private final Loop loop;
     private final Deadline startUntil;
     private final Promise<Registration> started;
@@ -65,7 +67,9 @@ public final class Registration {
             BookieRegistry registry,
             MetaStore store,
             Duration sessionTimeout,
+            Supplier<Promise<Void>> precondition,
             Loop loop) {
+        this.precondition = precondition;
         this.bookie = bookie;
         this.info = info;
         this.readOnly = readOnly;
@@ -90,7 +94,25 @@ public final class Registration {
             MetaStore store,
             Duration sessionTimeout,
             Loop loop) {
-        Registration registration = new Registration(bookie, info, readOnly, registry, store, sessionTimeout, loop);
+        return start(bookie, info, readOnly, registry, store, sessionTimeout, () -> loop.completed(null), loop);
+    }
+
+    /**
+     * Registers, and waits for {@code precondition} before every write of the registration, also in later sessions.
+     *
+     * @param precondition called on {@code loop}; a failure is handled like one of the metadata store
+     */
+    public static Promise<Registration> start(
+            BookieId bookie,
+            BookieServiceInfo info,
+            boolean readOnly,
+            BookieRegistry registry,
+            MetaStore store,
+            Duration sessionTimeout,
+            Supplier<Promise<Void>> precondition,
+            Loop loop) {
+        Registration registration =
+                new Registration(bookie, info, readOnly, registry, store, sessionTimeout, precondition, loop);
         loop.run(registration::begin);
         return registration.started;
     }
@@ -220,7 +242,8 @@ public final class Registration {
         acting = true;
         again = false;
         boolean wanted = readOnly;
-        Futures.whenDone(registry.move(bookie, info, wanted, loop), loop, (entered, failure) -> {
+        Promise<Boolean> moved = precondition.get().thenCompose(met -> registry.move(bookie, info, wanted, loop));
+        Futures.whenDone(moved, loop, (entered, failure) -> {
             acting = false;
             if (stopped != null) {
                 leave(stopped);

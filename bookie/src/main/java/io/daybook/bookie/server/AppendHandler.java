@@ -68,6 +68,11 @@ final class AppendHandler {
         }
 
         @Override
+        protected Object connection() {
+            return context.session().token;
+        }
+
+        @Override
         protected void answered(int from, int number, Status status) {
             context.answer(new Response.Add(request.tag(), status, request.ledgerId(), request.entryId()));
         }

@@ -1,6 +1,7 @@
 package io.daybook.bookie.server;
 
 import io.daybook.base.error.FileReason;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -13,6 +14,7 @@ import io.daybook.bookie.DurableLog;
 import io.daybook.bookie.disk.DiskWatch;
 import io.daybook.bookie.disk.DurableFiles;
 import io.daybook.bookie.disk.Layout;
+import io.daybook.bookie.gc.RestoreWatch;
 import io.daybook.bookie.index.EntryIndex;
 import io.daybook.bookie.journal.JournalConfig;
 import io.daybook.bookie.ledger.LedgerLookup;
@@ -87,6 +89,7 @@ public final class BookieServer {
     private @Nullable SameClusterStore metadata;
     private @Nullable DiskWatch diskWatch;
     private @Nullable Upkeep upkeep;
+    private @Nullable RestoreWatch restoreWatch;
     private @Nullable IdentityRenewal renewal;
     private boolean tookLeave; // the metadata store answered at the end
     private boolean exiting;
@@ -290,9 +293,12 @@ public final class BookieServer {
             access.namespaces().ask(LedgerNamespaces.in(records));
         }
         LedgerLookup lookup = config.firstTouchCheck() ? LedgerLookup.in(records, id()) : LedgerLookup.OFF;
+        RestoreWatch restores =
+                new RestoreWatch(identity, places(same), opened, seams.loops().serving(), records, seams.metrics());
+        restoreWatch = restores;
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),
-                new LedgerServices(opened, log, lookup, gate),
+                new LedgerServices(opened, log, lookup, gate, restores.guard()),
                 config.limits().withConnections(openFiles.connections()),
                 caller -> seams.disk().space(opened.directories().get(0), caller),
                 seams.allocator(),
@@ -309,10 +315,12 @@ public final class BookieServer {
                 requests,
                 seams,
                 on -> readOnly(Reason.ORDERED, on));
+        tasks.obey(restores);
         upkeep = tasks;
         countFailedDirectories();
         // before it registers, it has to know whether it takes new entries: clients choose it for new ledgers at once
-        return tasks.followOrders()
+        return restores.start(requests)
+                .thenCompose(verified -> tasks.followOrders())
                 .thenCompose(told -> config.readOnly() ? control.<Void>completed(null) : watchSpace())
                 .thenCompose(looked -> {
                     connections.open(requests);
@@ -323,6 +331,7 @@ public final class BookieServer {
                             registry,
                             same,
                             same.sessionTimeout(config.sessionTimeout()),
+                            restores::verified,
                             control);
                 })
                 .thenCompose(entered -> {
@@ -472,7 +481,8 @@ public final class BookieServer {
         });
         Futures.whenDone(registration.stop(), control, (off, failure) -> {
             patience.cancel();
-            tookLeave = left.complete(null);
+            tookLeave = !left.isDone();
+            left.complete(null);
         });
         return left;
     }
@@ -486,7 +496,13 @@ public final class BookieServer {
         Promise<Void> steps = control.completed(null);
         if (inOrder) {
             steps = then(steps, this::leaveList);
+            steps = then(steps, this::writeLastHeartbeat);
         }
+        steps = then(
+                steps,
+                () -> restoreWatch == null
+                        ? control.completed(null)
+                        : Async.withTimeout(control, LAST_RENEWAL, "saving the heartbeat", restoreWatch.close()));
         steps = then(steps, () -> {
             if (diskWatch != null) {
                 diskWatch.close();
@@ -522,6 +538,12 @@ public final class BookieServer {
         });
         Futures.whenDone(steps, control, (all, failure) -> ended.complete(null));
         return ended;
+    }
+
+    private Promise<Void> writeLastHeartbeat() {
+        return restoreWatch == null || !tookLeave
+                ? control.completed(null)
+                : Async.withTimeout(control, LAST_RENEWAL, "writing the last heartbeat", restoreWatch.finish());
     }
 
     /** Waits for a renewal that is under way, and for one more if the metadata store answers; not for ever, since that may change. */

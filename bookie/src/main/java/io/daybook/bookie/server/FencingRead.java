@@ -37,6 +37,11 @@ final class FencingRead<T> implements FenceAnswer, ReadAnswer<T> {
     }
 
     @Override
+    public Object connection() {
+        return context.session().token;
+    }
+
+    @Override
     public void refused(Status status) {
         context.refuse(status);
     }

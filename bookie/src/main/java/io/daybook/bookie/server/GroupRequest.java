@@ -174,6 +174,11 @@ final class GroupRequest {
         }
 
         @Override
+        protected Object connection() {
+            return session.token;
+        }
+
+        @Override
         protected void waits() {
             if (count() < request.count()) {
                 copyEntries(dispatcher.allocator()); // else they would keep those of all ledgers in memory

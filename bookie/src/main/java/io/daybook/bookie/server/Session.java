@@ -30,6 +30,9 @@ final class Session implements ConnHandler {
     private static final int READ_BYTES_FIRST = 64 << 10;
     private static final int SHARED_BODY_MIN = 1 << 10; // smaller entries are cheaper copied than sent by reference
 
+    /** Identifies this connection to ledgers, which may keep it after the connection has closed. */
+    final Object token = new Object();
+
     private final Conn conn;
     private final ServerLoop home;
     private final RequestDispatcher dispatcher;

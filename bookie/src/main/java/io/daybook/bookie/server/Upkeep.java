@@ -6,6 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.bookie.gc.GarbageCollection;
 import io.daybook.bookie.gc.GcConfig;
 import io.daybook.bookie.gc.MovedCopies;
+import io.daybook.bookie.gc.RestoreWatch;
 import io.daybook.bookie.ledger.SuspectReview;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.BookieId;
@@ -84,6 +85,12 @@ final class Upkeep {
                     return List.of();
                 }))
                 .thenAccept(damaged -> damaged.forEach(ledger -> damage.suspect(ledger.value())));
+    }
+
+    /** Deletes ledgers only while {@code restores} permits it. */
+    void obey(RestoreWatch restores) {
+        garbage.obey(restores);
+        moved.obey(restores);
     }
 
     void start() {

@@ -1,0 +1,49 @@
+package io.daybook.bookie.gc;
+
+import io.daybook.ledger.metadata.LedgerRanges;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs the ledgers that garbage collection deletes for one reason: the first few of a round one by one, the others in
+ * batches.
+ *
+ * <p>Thread safety: belongs to one loop.
+ */
+final class DeletionLog {
+    private static final Logger LOG = LoggerFactory.getLogger(DeletionLog.class);
+    private static final int SINGLE_LINES_PER_ROUND = 10;
+    private static final int BATCH_SIZE = 400;
+
+    private final String reason;
+    private final SortedSet<Long> batch = new TreeSet<>();
+    private long deletedInRound;
+
+    DeletionLog(String reason) {
+        this.reason = reason;
+    }
+
+    void deleted(long ledgerId) {
+        batch.add(ledgerId);
+        if (++deletedInRound <= SINGLE_LINES_PER_ROUND || batch.size() == BATCH_SIZE) {
+            logBatch();
+        }
+    }
+
+    void endRound() {
+        logBatch();
+        deletedInRound = 0;
+    }
+
+    private void logBatch() {
+        if (!batch.isEmpty()) {
+            LOG.info(
+                    "deleted the entries of ledgers because {}: ledgers={}",
+                    reason,
+                    LedgerRanges.of(batch).text());
+            batch.clear();
+        }
+    }
+}

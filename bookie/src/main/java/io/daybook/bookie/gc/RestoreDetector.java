@@ -1,0 +1,175 @@
+package io.daybook.bookie.gc;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.bookie.ledger.LedgerGuard;
+import io.daybook.bookie.membership.HeartbeatFiles;
+import io.daybook.bookie.membership.HeartbeatFiles.Saved;
+import io.daybook.bookie.membership.Identity;
+import io.daybook.ledger.metadata.Heartbeats;
+import io.daybook.ledger.metadata.Heartbeats.Heartbeat;
+import io.daybook.ledger.metadata.LedgerIdGenerator;
+import io.daybook.ledger.metadata.RestoreReport.Reason;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Versioned;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes a bookie's {@linkplain Heartbeats heartbeats}, and reacts if the metadata has lost one: it stops garbage
+ * collection in the cluster, advances the ledger id generator, and restores the bookie's identity.
+ *
+ * <p>The next heartbeat is written only after these steps, so a crash repeats them. A heartbeat is saved on disk only
+ * after the metadata store has it, so a crash causes no false alarm.
+ *
+ * <p>Thread safety: belongs to the control loop. Calls must not overlap.
+ */
+final class RestoreDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreDetector.class);
+
+    private final Identity identity;
+    private final Identity.Places places;
+    private final Heartbeats heartbeats;
+    private final HeartbeatFiles files;
+    private final RestoreReports reports;
+    private final RestoreSurvey survey;
+    private final LedgerGuard guard;
+    private final Loop loop;
+
+    private @Nullable Heartbeat last;
+
+    /** The node as this process last wrote it. */
+    private @Nullable Versioned<Heartbeat> written;
+
+    /** Whether a restore was detected and the reaction is not known to be complete. */
+    private boolean reacting;
+
+    private boolean detected;
+
+    /** The highest ledger before the last heartbeat, which may have been sent before a restore and applied after it. */
+    private long highestBeforeLast = Long.MAX_VALUE;
+
+    RestoreDetector(
+            Identity identity,
+            Identity.Places places,
+            RestoreReports reports,
+            RestoreSurvey survey,
+            LedgerGuard guard) {
+        this.identity = identity;
+        this.places = places;
+        this.heartbeats = new Heartbeats(places.store(), places.cluster());
+        this.files = new HeartbeatFiles(identity.directories(), places.disk(), places.loop());
+        this.reports = reports;
+        this.survey = survey;
+        this.guard = guard;
+        this.loop = places.loop();
+    }
+
+    /** Reads the state on disk. Completes with whether garbage collection was stopped when it was saved. */
+    Promise<Boolean> load() {
+        return files.read().thenCompose(saved -> {
+            if (saved != null) {
+                last = saved.heartbeat();
+                highestBeforeLast = last.highestLedger();
+                guard.noteLedger(saved.heartbeat().highestLedger());
+            }
+            return survey.findHighestAfter(guard.highestLedger())
+                    .thenApply(done -> saved != null && saved.collectionStopped());
+        });
+    }
+
+    /** Writes the next heartbeat. Completes with false, and writes nothing, if the last one is no longer there. */
+    Promise<Boolean> beat() {
+        return written == null || reacting ? loop.completed(false) : write(written, -1);
+    }
+
+    /** Compares the metadata with what this bookie knows, reacts to a restore, and writes the next heartbeat. */
+    Promise<Void> verify() {
+        long session = places.store().sessionId();
+        return heartbeats
+                .read(identity.bookie(), loop)
+                .thenCompose(stored -> wentBack(stored == null ? null : stored.value())
+                        .thenCompose(restored -> restored ? react() : loop.completed(-1L))
+                        .thenCompose(firstFreeId -> write(stored, firstFreeId)))
+                .thenCompose(applied -> {
+                    // A second restore may have undone the reaction.
+                    if (!applied || (reacting && session != places.store().sessionId())) {
+                        return verify();
+                    }
+                    reacting = false;
+                    return loop.completed(null);
+                });
+    }
+
+    /** Returns whether a restore was detected since the last call. */
+    boolean takeDetected() {
+        boolean result = detected;
+        detected = false;
+        return result;
+    }
+
+    /** Saves the last heartbeat on disk. */
+    Promise<Void> save(boolean collectionStopped) {
+        return files.write(new Saved(Objects.requireNonNull(last), identity.incarnation(), collectionStopped));
+    }
+
+    private Promise<Boolean> wentBack(@Nullable Heartbeat stored) {
+        if (reacting || (last != null && (stored == null || stored.sequence() < last.sequence()))) {
+            return loop.completed(true);
+        }
+        long highest = guard.highestLedger();
+        boolean covered = stored == null || highest <= Math.min(stored.highestLedger(), highestBeforeLast);
+        return covered ? loop.completed(false) : creationLost(highest);
+    }
+
+    /** Checks a ledger that arrived after the last heartbeat. BookKeeper's clients delete ledgers without a tombstone. */
+    private Promise<Boolean> creationLost(long ledger) {
+        return survey.creationToken(ledger)
+                .thenCompose(token -> token == 0 ? loop.<@Nullable Reason>completed(null) : survey.classify(ledger))
+                .thenCompose(reason -> reason == Reason.MISSING
+                        ? generator().next(loop).thenApply(next -> next.value() <= ledger)
+                        : loop.completed(reason == Reason.REUSED));
+    }
+
+    /** Completes with the lowest ledger id that may be issued from now on. */
+    private Promise<Long> react() {
+        if (!reacting) {
+            reacting = true;
+            LOG.error(
+                    "the metadata has gone back in time, probably because ZooKeeper was restored from a backup; bookie {}"
+                            + " stops garbage collection in the cluster; see 'daybook cluster restore-report'",
+                    identity.bookie());
+        }
+        detected = true;
+        guard.invalidateLookups();
+        return generator()
+                .advancePast(guard.highestLedger(), loop)
+                .thenCompose(firstFreeId -> reports.stopCollection(identity.bookie(), loop)
+                        .thenCompose(stopped -> identity.restore(places))
+                        .thenApply(restored -> firstFreeId));
+    }
+
+    private Promise<Boolean> write(@Nullable Versioned<Heartbeat> stored, long firstFreeId) {
+        Heartbeat before = stored != null ? stored.value() : last;
+        Heartbeat next = new Heartbeat(
+                before != null ? before.lineage() : places.entropy().nextLong(),
+                Math.max(before == null ? 0 : before.sequence(), last == null ? 0 : last.sequence()) + 1,
+                // The skipped ids count as used, so that the next restore skips the ids after them as well.
+                Math.max(Math.max(guard.highestLedger(), firstFreeId), before == null ? -1 : before.highestLedger()));
+        return heartbeats.write(identity.bookie(), next, stored, loop).thenApply(node -> {
+            written = node;
+            if (node != null) {
+                highestBeforeLast = before == null ? -1 : before.highestLedger();
+                last = next;
+                guard.noteLedger(next.highestLedger());
+            }
+            return node != null;
+        });
+    }
+
+    private LedgerIdGenerator generator() {
+        return new LedgerIdGenerator(places.store(), places.cluster());
+    }
+}

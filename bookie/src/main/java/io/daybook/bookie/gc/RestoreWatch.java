@@ -1,0 +1,321 @@
+package io.daybook.bookie.gc;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.bookie.ledger.LedgerGuard;
+import io.daybook.bookie.membership.Identity;
+import io.daybook.bookie.storage.TieredEntryStore;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.protocol.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Protects a bookie's data from metadata that was restored from a backup.
+ *
+ * <p>It runs the {@link RestoreDetector} periodically, for every new ledger, and after every change of the metadata
+ * session. Until that check has passed, the bookie neither registers nor deletes a ledger. While {@link RestoreReports}
+ * says that garbage collection is stopped, the bookie deletes no ledger and publishes what the metadata lacks.
+ *
+ * <p>Thread safety: belongs to the control loop, except for {@link #guard}.
+ */
+public final class RestoreWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreWatch.class);
+
+    private static final Duration BUSY_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+    private static final long BUSY_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long IDLE_SAVE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** Lets new ledgers share a heartbeat, and keeps its disk sync away from their first entries. */
+    private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(100);
+
+    private static final Duration SURVEY_RETRY = Duration.ofSeconds(5);
+    private static final Duration SURVEY_INTERVAL = Duration.ofHours(1);
+
+    private final BookieId self;
+    private final MetaStore metadata;
+    private final TieredEntryStore store;
+    private final RestoreReports reports;
+    private final LedgerGuard guard;
+    private final RestoreSurvey survey;
+    private final RestoreDetector detector;
+    private final Loop loop;
+    private final PeriodicTask checks;
+    private final PeriodicTask surveys;
+    private final List<MetaStore.Watch> watches = new ArrayList<>();
+
+    private @Nullable LocalLedgers ledgers;
+    private Promise<Void> saving;
+    private Runnable onStopOrResume = () -> {};
+
+    /** Counts the events after which the metadata has to be verified again. */
+    private long doubts;
+
+    private long verifiedDoubts = -1;
+    private long verifiedSession;
+    private long savedNanos;
+    private volatile long activeNanos;
+    private volatile boolean stopped;
+
+    /** True from the time that collection stops until the reused ids have been cleaned up after it resumes. */
+    private boolean unresolved;
+
+    private boolean surveyDue;
+    private volatile long unaccounted;
+
+    /**
+     * Creates a watch that does nothing until it is started.
+     *
+     * @param serving the loops that own the ledgers
+     */
+    public RestoreWatch(
+            Identity identity,
+            Identity.Places places,
+            TieredEntryStore store,
+            Loops serving,
+            LedgerMetadataStore records,
+            Metrics metrics) {
+        this.self = identity.bookie();
+        this.metadata = places.store();
+        this.store = store;
+        this.loop = places.loop();
+        this.saving = loop.completed(null);
+        this.reports = new RestoreReports(metadata, places.cluster());
+        this.checks = new PeriodicTask(loop, "the metadata heartbeat", this::checkInterval, this::check);
+        this.surveys = new PeriodicTask(
+                loop,
+                "the comparison of ledgers with restored metadata",
+                () -> surveyDue ? SURVEY_RETRY : SURVEY_INTERVAL,
+                this::resolve);
+        this.guard = new LedgerGuard(this::onActivity, surveys::trigger);
+        this.survey = new RestoreSurvey(self, store, serving, records, guard, loop);
+        this.detector = new RestoreDetector(identity, places, reports, survey, guard);
+        metrics.gauge("daybook.gc.stopped", () -> stopped ? 1 : 0);
+        metrics.gauge("daybook.gc.unaccounted.ledgers", () -> unaccounted);
+    }
+
+    /** Returns the guard that the bookie's ledgers must use. */
+    public LedgerGuard guard() {
+        return guard;
+    }
+
+    /** Completes when the bookie may accept requests: the metadata is verified, and reused ids are known. */
+    public Promise<Void> start(LocalLedgers local) {
+        ledgers = local;
+        activeNanos = loop.clock().nanos();
+        return detector.load()
+                .thenCompose(wasStopped -> {
+                    unresolved = wasStopped;
+                    watches.add(metadata.watchSession(state -> doubt(), loop));
+                    watches.add(reports.watch(this::doubt, loop));
+                    return verified();
+                })
+                .thenCompose(done -> unresolved ? surveys.runNow() : loop.completed(null));
+    }
+
+    /** Completes when the metadata has been verified in the current session, and ledger ids are safe to issue. */
+    public Promise<Void> verified() {
+        return isVerified() ? loop.completed(null) : checks.runNow().thenCompose(done -> verified());
+    }
+
+    /** Returns whether a ledger may be deleted because of metadata that was read before this call. */
+    public boolean permitsDeletion() {
+        return isVerified() && !unresolved;
+    }
+
+    /** Sets the callback for the moments at which collection stops and resumes. */
+    void onStopOrResume(Runnable callback) {
+        onStopOrResume = callback;
+    }
+
+    /** Requests a heartbeat for a new ledger. Called on any loop. */
+    private void onActivity() {
+        activeNanos = loop.clock().nanos();
+        checks.trigger();
+    }
+
+    /** Writes and saves a last heartbeat, so that every backup from before the shutdown is detected. */
+    public Promise<Void> finish() {
+        activeNanos = loop.clock().nanos();
+        return checks.runNow();
+    }
+
+    /** Stops the watch. Completes when it no longer writes to the bookie's directories. */
+    public Promise<Void> close() {
+        checks.close();
+        surveys.close();
+        watches.forEach(MetaStore.Watch::close);
+        watches.clear();
+        return saving;
+    }
+
+    private boolean isVerified() {
+        return verifiedDoubts == doubts && verifiedSession == metadata.sessionId();
+    }
+
+    private boolean isBusy() {
+        return loop.clock().nanos() - activeNanos < BUSY_NANOS;
+    }
+
+    private Duration checkInterval() {
+        return isBusy() || !isVerified() ? BUSY_INTERVAL : IDLE_INTERVAL;
+    }
+
+    private void doubt() {
+        doubts++;
+        checks.trigger();
+    }
+
+    private Promise<Void> check() {
+        if (!isVerified()) {
+            return verify();
+        }
+        return Async.delay(loop, HEARTBEAT_DELAY).thenCompose(waited -> {
+            if (checks.isClosed()) {
+                return loop.completed(null);
+            }
+            return isVerified() ? beat() : verify();
+        });
+    }
+
+    private Promise<Void> beat() {
+        return detector.beat().thenCompose(written -> {
+            if (!written || !isVerified()) {
+                doubts++;
+                return verify();
+            }
+            return isBusy() || loop.clock().nanos() - savedNanos >= IDLE_SAVE_NANOS ? save() : loop.completed(null);
+        });
+    }
+
+    private Promise<Void> verify() {
+        long doubtsBefore = doubts;
+        long session = metadata.sessionId();
+        return detector.verify()
+                .thenCompose(done -> reports.collectionStopped(loop))
+                // The second heartbeat is lost with the node that was just read, so a restore cannot pass for a resume.
+                .thenCompose(stoppedNow -> detector.beat().thenCompose(written -> {
+                    if (!written) {
+                        return verify();
+                    }
+                    verifiedDoubts = doubtsBefore;
+                    verifiedSession = session;
+                    follow(stoppedNow);
+                    return save();
+                }));
+    }
+
+    private void follow(boolean stoppedNow) {
+        if (stoppedNow != stopped) {
+            guard.invalidateLookups();
+            onStopOrResume.run();
+            if (stoppedNow) {
+                LOG.warn("bookie {} deletes no ledger until 'daybook cluster resume-gc' is run", self);
+            } else {
+                LOG.info("bookie {} resumes garbage collection", self);
+            }
+        }
+        boolean detected = detector.takeDetected();
+        boolean changed = detected || stoppedNow != stopped;
+        stopped = stoppedNow;
+        unresolved |= stoppedNow;
+        if (changed) {
+            surveys.trigger();
+        }
+    }
+
+    private Promise<Void> save() {
+        if (!checks.isClosed()) {
+            savedNanos = loop.clock().nanos();
+            saving = detector.save(unresolved);
+        }
+        return saving;
+    }
+
+    /** Publishes the report while collection is stopped, and otherwise deletes the old ledgers of reused ids. */
+    private Promise<Void> resolve() {
+        if (!unresolved && guard.reusedIds().isEmpty()) {
+            surveyDue = false;
+            return loop.completed(null);
+        }
+        surveyDue = true;
+        // A reused id may be the first sign of a restore, so the heartbeat is checked first.
+        return checks.runNow()
+                .thenCompose(checked -> verified())
+                .thenCompose(done -> unresolved ? surveyAll() : deleteReused())
+                .thenRun(() -> surveyDue = false);
+    }
+
+    private Promise<Void> surveyAll() {
+        boolean stoppedBefore = stopped;
+        return store.flush(loop).thenCompose(flushed -> survey.run()).thenCompose(report -> {
+            if (stopped) {
+                return publish(report);
+            }
+            return stoppedBefore
+                    ? surveyAll()
+                    : deleteReused().thenRun(() -> {
+                        unresolved = stopped;
+                        unaccounted = 0;
+                    });
+        });
+    }
+
+    private Promise<Void> publish(RestoreReport report) {
+        if (report.count() != unaccounted) {
+            report.ledgers()
+                    .forEach((reason, ranges) -> LOG.warn(
+                            "bookie {} keeps {} ledgers that the restored metadata does not account for: reason={} ledgers={}",
+                            self,
+                            ranges.count(),
+                            reason.label(),
+                            ranges.text()));
+        }
+        unaccounted = report.count();
+        return reports.publish(report, loop);
+    }
+
+    private Promise<Void> deleteReused() {
+        return Async.forEach(
+                loop,
+                guard.reusedIds(),
+                1,
+                id -> survey.classify(id)
+                        .thenCompose(reason -> verified().thenCompose(done -> {
+                            if (stopped) {
+                                return loop.<Void>completed(null);
+                            }
+                            if (reason != RestoreReport.Reason.REUSED) {
+                                guard.forget(id);
+                                return loop.<Void>completed(null);
+                            }
+                            return delete(id);
+                        })));
+    }
+
+    private Promise<Void> delete(long id) {
+        Promise<Status> deleted = loop.promise();
+        Objects.requireNonNull(ledgers).markDeleted(id, deleted::complete);
+        return deleted.thenAccept(status -> {
+            if (status != Status.OK && status != Status.NO_SUCH_LEDGER) {
+                throw new IllegalStateException("cannot delete the entries of ledger %d: %s".formatted(id, status));
+            }
+            guard.forget(id);
+            LOG.info("deleted the entries of a ledger because its id belongs to a newer ledger: ledger={}", id);
+        });
+    }
+}

@@ -1,0 +1,97 @@
+package io.daybook.bookie.ledger;
+
+import java.util.List;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Keeps a stored ledger apart from a later ledger with the same id, which can exist after the metadata was restored from
+ * a backup. The two have different creation tokens.
+ *
+ * <p>Before a connection may add to or fence a stored ledger, the ledger is looked up in metadata once. If the id
+ * belongs to another ledger now, it is <em>reused</em>: the bookie keeps the old entries, rejects adds, and responds to
+ * reads as if it had no entry, which is true of the new ledger.
+ *
+ * <p>Thread safety: shared by all loops of a bookie.
+ */
+public final class LedgerGuard {
+    /** Higher ids are chosen by applications. The id generator never gets there, so it need not skip them. */
+    private static final long GENERATED_ID_MAX = 1L << 59;
+
+    private final Runnable onNewLedger;
+    private final Runnable onReuse;
+    private final AtomicLong highestLedger = new AtomicLong(-1);
+    private final AtomicLong epoch = new AtomicLong();
+
+    /** The creation token of the stored ledger, by reused id. */
+    private final ConcurrentMap<Long, Long> reused = new ConcurrentSkipListMap<>();
+
+    private volatile boolean anyReused;
+
+    /**
+     * Creates a guard. Both callbacks run on any loop.
+     *
+     * @param onNewLedger called when the bookie starts to store a ledger
+     * @param onReuse called when an id is found to be reused
+     */
+    public LedgerGuard(Runnable onNewLedger, Runnable onReuse) {
+        this.onNewLedger = onNewLedger;
+        this.onReuse = onReuse;
+    }
+
+    /** Returns the highest ledger id that the bookie has stored, or -1. */
+    public long highestLedger() {
+        return highestLedger.get();
+    }
+
+    /** Records that the bookie stores or has stored a ledger. */
+    public void noteLedger(long ledgerId) {
+        if (ledgerId < GENERATED_ID_MAX) {
+            highestLedger.accumulateAndGet(ledgerId, Math::max);
+        }
+    }
+
+    /** Invalidates all lookups, so that writers of ledgers that the metadata has lost are rejected. */
+    public void invalidateLookups() {
+        epoch.incrementAndGet();
+    }
+
+    /** Compares the creation tokens of a stored ledger and of its metadata, and returns whether the id is reused. */
+    public boolean compare(long ledgerId, long storedToken, long metadataToken) {
+        if (storedToken == metadataToken || storedToken == 0 || metadataToken == 0) {
+            // A newer backup may have brought the stored ledger back.
+            reused.remove(ledgerId);
+            return false;
+        }
+        boolean first = reused.put(ledgerId, storedToken) == null;
+        anyReused = true;
+        if (first) {
+            onReuse.run();
+        }
+        return true;
+    }
+
+    /** Returns the reused ids in ascending order. */
+    public List<Long> reusedIds() {
+        return List.copyOf(reused.keySet());
+    }
+
+    /** Records that the stored ledger of a reused id has been deleted. */
+    public void forget(long ledgerId) {
+        reused.remove(ledgerId);
+    }
+
+    boolean isReused(long ledgerId, long storedToken) {
+        return anyReused && Long.valueOf(storedToken).equals(reused.get(ledgerId));
+    }
+
+    long epoch() {
+        return epoch.get();
+    }
+
+    void adopted(long ledgerId) {
+        noteLedger(ledgerId);
+        onNewLedger.run();
+    }
+}

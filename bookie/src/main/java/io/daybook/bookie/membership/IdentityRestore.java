@@ -1,0 +1,151 @@
+package io.daybook.bookie.membership;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.bookie.disk.Layout;
+import io.daybook.bookie.membership.DirectoryFiles.Found;
+import io.daybook.bookie.membership.HeartbeatFiles.Saved;
+import io.daybook.bookie.membership.IdentityNodes.Known;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.BookieIdentity;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.Cookie;
+import io.daybook.ledger.metadata.Heartbeats;
+import io.daybook.ledger.metadata.Heartbeats.Heartbeat;
+import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.Versioned;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes a bookie's cookie and identity back to metadata that was restored from a backup, if the bookie joined, rejoined
+ * or got a directory after that backup.
+ *
+ * <p>It acts only if the heartbeat proves a restore. The identity is rebuilt from the newest directories, so an empty
+ * directory or an old copy is still detected by the {@link IdentityCheck} that follows.
+ *
+ * <p>Thread safety: belongs to the loop of its places.
+ */
+final class IdentityRestore {
+    private static final Logger LOG = LoggerFactory.getLogger(IdentityRestore.class);
+
+    private final BookieId bookie;
+    private final Layout layout;
+    private final Identity.Places places;
+    private final IdentityNodes nodes;
+    private final Loop loop;
+
+    private record Directory(Cookie cookie, BookieIdentity identity) {}
+
+    IdentityRestore(BookieId bookie, Layout layout, Identity.Places places) {
+        this.bookie = bookie;
+        this.layout = layout;
+        this.places = places;
+        this.nodes = new IdentityNodes(bookie, places);
+        this.loop = places.loop();
+    }
+
+    Promise<Void> run() {
+        return new HeartbeatFiles(layout, places.disk(), loop).read().thenCompose(saved -> {
+            if (saved == null) {
+                return loop.completed(null);
+            }
+            return new Heartbeats(places.store(), places.cluster())
+                    .read(bookie, loop)
+                    .thenCompose(
+                            stored -> wentBack(saved, stored) ? restore(saved.incarnation()) : loop.completed(null));
+        });
+    }
+
+    /** A heartbeat of another lineage belongs to a new bookie that was given this name after the restore. */
+    private static boolean wentBack(Saved saved, @Nullable Versioned<Heartbeat> stored) {
+        return stored == null
+                || (stored.value().lineage() == saved.heartbeat().lineage()
+                        && stored.value().sequence() < saved.heartbeat().sequence());
+    }
+
+    /** The incarnation in the directories is not used, because it is ahead while a loss is being handled. */
+    Promise<Void> restore(long incarnation) {
+        return DirectoryFiles.look(DirectoryFiles.of(layout, places), loop).thenCompose(found -> {
+            List<Directory> own = ownDirectories(found);
+            return own.isEmpty()
+                    ? loop.completed(null)
+                    : nodes.read().thenCompose(known -> write(known, own.get(0).cookie(), rebuild(own, incarnation)));
+        });
+    }
+
+    private Promise<Void> write(Known known, Cookie cookie, BookieIdentity rebuilt) {
+        Promise<?> write;
+        if (known.cookie() == null && known.identity() == null) {
+            write = nodes.create(cookie, rebuilt);
+        } else if (known.cookie() != null
+                && known.identity() != null
+                && isOutdated(known.identity().value(), rebuilt)) {
+            write = nodes.replace(known, cookie, rebuilt);
+        } else {
+            return loop.completed(null);
+        }
+        return write.thenRun(() -> LOG.warn(
+                "the restored metadata lacked the current identity of bookie {}; it was rebuilt from the directories",
+                bookie));
+    }
+
+    private static boolean isOutdated(BookieIdentity stored, BookieIdentity rebuilt) {
+        return stored.generation() <= rebuilt.generation()
+                && stored.incarnation() <= rebuilt.incarnation()
+                && (!stored.formatted()
+                        || stored.incarnation() < rebuilt.incarnation()
+                        || !stored.directories().equals(rebuilt.directories()));
+    }
+
+    /** Returns the directories that belong to this bookie and cluster, the newest first. */
+    private List<Directory> ownDirectories(List<Found> found) {
+        List<Directory> own = new ArrayList<>();
+        for (Found seen : found) {
+            byte[] cookie = seen.cookie();
+            byte[] identity = seen.identity();
+            try {
+                if (cookie != null && identity != null) {
+                    own.add(new Directory(Cookie.decode(cookie), BookieIdentity.decode(identity)));
+                }
+            } catch (MalformedMetadataException unreadable) {
+                LOG.warn("cannot read the identity of directory {}: {}", seen.directory(), unreadable.getMessage());
+            }
+        }
+        String instance = places.cluster().instanceId();
+        return own.stream()
+                .filter(directory -> directory.identity().bookie().equals(bookie)
+                        && instance != null
+                        && instance.equals(directory.identity().instanceId()))
+                .sorted(Comparator.comparingLong(
+                        directory -> -directory.identity().generation()))
+                .toList();
+    }
+
+    private BookieIdentity rebuild(List<Directory> own, long incarnation) {
+        Cookie cookie = own.get(0).cookie();
+        long newest = own.get(0).identity().generation();
+        long generation = newest;
+        SortedMap<String, String> ids = new TreeMap<>();
+        for (Directory directory : own) {
+            // An interrupted renewal leaves some directories one generation behind. Older ones are old copies.
+            if (directory.identity().generation() >= newest - 1) {
+                generation = directory.identity().generation();
+                ids.putAll(directory.identity().directories());
+            }
+        }
+        List<String> paths = new ArrayList<>(cookie.ledgerDirs());
+        if (!ids.containsKey(String.join(",", cookie.journalDirs()))) {
+            paths.addAll(cookie.journalDirs());
+        }
+        // A missing directory gets an id that no directory has, so that it counts as lost.
+        paths.forEach(path -> ids.computeIfAbsent(path, missing -> ClusterLayout.randomId(places.entropy())));
+        return new BookieIdentity(bookie, places.cluster().instanceId(), incarnation, generation, ids, true);
+    }
+}
