@@ -104,4 +104,20 @@ class IdleWriterTest {
         assertThat(writer.rollAdvised().isDone()).isEqualTo(bookies == 3);
         cluster.append(writer, 1);
     }
+
+    @Test
+    void entriesThatARestartingBookieMissedAreCopiedWhileTheLedgerIsOpen() {
+        RepairedCluster cluster = new RepairedCluster(3);
+        LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
+        BookieId restarted = firstBookie(cluster, writer);
+        cluster.repair(LATER);
+
+        cluster.bookie(restarted).kill();
+        cluster.append(writer, 3);
+        cluster.bookie(restarted).node().restart();
+        cluster.world.runFor(LATER);
+
+        assertThat(cluster.entries(restarted, writer.ledger())).hasSize(8);
+        cluster.append(writer, 1);
+    }
 }

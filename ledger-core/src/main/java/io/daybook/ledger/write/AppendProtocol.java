@@ -140,6 +140,19 @@ public final class AppendProtocol<T> {
         return copies.hints();
     }
 
+    /** Whether a bookie that works again lacks confirmed entries of the last fragment. */
+    boolean lastFragmentIsRepairable() {
+        return copies.hints().stream()
+                .anyMatch(hint ->
+                        hint.fragment() == record.committed().lastFragment().firstEntry()
+                                && !change.failed(hint.slot()));
+    }
+
+    /** Whether a bookie is failed, or an add to one that has failed is still in flight. */
+    boolean mayMissMoreCopies() {
+        return change.anyFailed() || !copies.settled();
+    }
+
     /** Whether {@link #repairHints()} will not change any more: the writer has ended, and so has each of its adds. */
     boolean copiesSettled() {
         return mode == Mode.DEAD && copies.settled();

@@ -28,6 +28,7 @@ final class HintRecorder {
     private List<RepairHint> recorded = List.of();
     private Promise<Boolean> written;
     private boolean writing;
+    private boolean lastWriteFailed;
 
     /**
      * @param leaving whether the client is being closed. Copies whose answers it does not wait for are most likely there, and metadata may be closed already: no
@@ -45,11 +46,19 @@ final class HintRecorder {
     /** Records {@code hints}, all there are by now; completes when they are written, or cannot be. Never fails: a hint is no promise. */
     Promise<Boolean> record(List<RepairHint> hints) {
         latest = hints;
+        if (lastWriteFailed && !writing) {
+            recorded = List.of();
+        }
         if (!writing) {
             written = loop.promise();
             write();
         }
         return written;
+    }
+
+    /** Whether exactly these hints have been stored. */
+    boolean isStored(List<RepairHint> hints) {
+        return hints.isEmpty() || (!writing && !lastWriteFailed && hints.equals(recorded));
     }
 
     private void write() {
@@ -61,6 +70,7 @@ final class HintRecorder {
         writing = true;
         recorded = latest;
         Futures.whenDone(store.add(ledger, latest, loop), loop, (done, failure) -> {
+            lastWriteFailed = failure != null;
             if (failure != null) {
                 LOG.atLevel(leaving.getAsBoolean() ? Level.INFO : Level.WARN)
                         .log(

@@ -67,6 +67,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private final LacBroadcast toBookies;
     private final LacAnnouncer announcer;
     private final HintRecorder hints;
+    private final MissingCopyWatch missingCopies;
     private final RecordChanges record;
     private final MemberWatch members;
     private final DecisionTrace trace;
@@ -107,6 +108,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         this.toBookies = new LacBroadcast(ledger, protocol, digest, masterKey, home);
         this.announcer = new LacAnnouncer(loop, home.lacPace(), toBookies::send);
         this.hints = new HintRecorder(ledger, home.metadata().hints(), loop, home::closed);
+        this.missingCopies = new MissingCopyWatch(loop, protocol, hints, this::event);
         this.record = new RecordChanges(ledger, protocol, home, this::event);
         this.members = new MemberWatch(loop, protocol, home::membership, new MemberEvents());
         this.closed = ClientPromise.of(loop);
@@ -459,6 +461,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     public void suspected(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
         home.quarantine().admit(bookie, why);
+        missingCopies.start();
     }
 
     @Override
@@ -480,6 +483,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     public void changed(LedgerMetadata next) {
         metadata = next;
         hints.record(protocol.repairHints()); // of the fragment that is sealed now
+        missingCopies.start();
         Fragment last = next.lastFragment();
         LOG.info("ledger={} goes on from entry {} on {}", ledger, last.firstEntry(), last.bookies());
         if (idle() && protocol.lastAddConfirmed() >= 0) {
