@@ -14,16 +14,21 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimNode;
+import io.daybook.stream.AppendOptions;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +82,22 @@ class StreamIdentityTest {
                         StreamException.Unavailable.class,
                         failure -> assertThat(failure.outcome()).isEqualTo(StreamException.Outcome.UNKNOWN));
         assertThat(world.await(other.list(""))).containsExactly("s");
+    }
+
+    @Test
+    void theWriterOfADeletedStreamAcknowledgesNothingFromMemory() {
+        AppendOptions numbered = AppendOptions.DEFAULT.withProducer(new ProducerSequence(7, 0, 0));
+        Function<StreamWriter, CompletableFuture<?>> append =
+                writer -> writer.append(List.of(LogRecord.of("x")), numbered.withFence(1));
+        List<Function<StreamWriter, CompletableFuture<?>>> requests =
+                List.of(append, writer -> writer.lastSequence(7), writer -> writer.fence(1));
+        for (Function<StreamWriter, CompletableFuture<?>> request : requests) {
+            StreamWriter writer = world.await(world.await(namespace.create("s")).openWriter(WriterOptions.DEFAULT));
+            world.await(append.apply(writer));
+            world.await(other.delete("s"));
+
+            assertThatThrownBy(() -> world.await(request.apply(writer))).isInstanceOf(StreamException.Deleted.class);
+        }
     }
 
     @Test

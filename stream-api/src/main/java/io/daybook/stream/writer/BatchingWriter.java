@@ -127,7 +127,11 @@ final class BatchingWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Long> barrier() {
-        return offset(AppendRequest.flush(new ControlRecord.Noop(), AppendOptions.DEFAULT));
+        return offset(barrierRequest());
+    }
+
+    private static AppendRequest barrierRequest() {
+        return AppendRequest.flush(new ControlRecord.Noop(), AppendOptions.DEFAULT);
     }
 
     @Override
@@ -174,9 +178,9 @@ final class BatchingWriter implements StreamWriter {
         return resolved;
     }
 
-    /** Runs {@code then} on the loop when the outcome of all that was handed in before is known. */
+    /** Runs {@code then} on the loop after a barrier, so that a writer that was fenced reports no stale state. */
     private void behindAll(Promise<?> answer, Runnable then) {
-        Futures.whenDone(offer(AppendRequest.flush(null, AppendOptions.DEFAULT)), loop, (known, failure) -> {
+        Futures.whenDone(offer(barrierRequest()), loop, (known, failure) -> {
             if (failure == null) {
                 loop.run(then);
             } else {
@@ -383,11 +387,15 @@ final class BatchingWriter implements StreamWriter {
             }
         } else if (request.count > 0 || request.refusal != null) {
             queue.release(request.size);
+            if (request.known != null) {
+                // Only the bookies can tell that the stream has not been deleted since the first attempt.
+                place(barrierRequest(), null);
+            }
             follow(request);
         } else {
             flushing = true;
             request.firstOffset = assignedOffset.get();
-            if (request.note == null || request.options.fence() == batches.fence()) {
+            if (request.note == null) {
                 follow(request);
             } else {
                 batches.add(request, request.note, request.firstOffset);
