@@ -76,6 +76,24 @@ final class StreamCommand extends Group {
 
         void check() {
             Base.usage(() -> NamespaceLayout.of(root, name));
+            checkVariables(System.getenv());
+        }
+
+        /** Rejects variables that look as if they selected another namespace. Only options do. */
+        void checkVariables(Map<String, String> environment) {
+            checkVariable(environment, "DAYBOOK_NAMESPACE", "--namespace", name);
+            checkVariable(environment, "DAYBOOK_STREAM_ROOT", "--stream-root", root);
+        }
+
+        private static void checkVariable(
+                Map<String, String> environment, String variable, String option, String used) {
+            String value = environment.getOrDefault(variable, "");
+            if (!value.isEmpty() && !value.equals(used)) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "%s is not supported, and this command would use '%s'; pass %s %s, or unset the variable"
+                                .formatted(variable, used, option, value));
+            }
         }
 
         /** Rejects options that select a cluster or a namespace, which a command cannot honour through a proxy. */

@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.client.ClientConfig;
@@ -93,6 +94,16 @@ class ProxyCommandsTest {
                 });
         Ran.daybook("cluster", "init", "--metadata", uri, "--stream-root", "/other")
                 .refused(ExitCode.USAGE, "only with --acl");
+    }
+
+    @Test
+    void aNamespaceInTheEnvironmentIsRefusedUnlessItIsTheOneInUse() {
+        StreamCommand.NamespaceOptions options = new StreamCommand.NamespaceOptions();
+        Map<String, String> environment = Map.of("DAYBOOK_NAMESPACE", "staging");
+
+        assertThatThrownBy(() -> options.checkVariables(environment)).hasMessageContaining("--namespace staging");
+        options.name("staging");
+        options.checkVariables(environment);
     }
 
     @Test
