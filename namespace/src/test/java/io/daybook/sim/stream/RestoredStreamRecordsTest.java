@@ -17,6 +17,26 @@ final class RestoredStreamRecordsTest {
     private final StreamWorld world = new StreamWorld(23);
 
     @Test
+    void aStreamWhoseLastSegmentWasFreedSinceTheBackupSaysHowToContinue() {
+        Namespace namespace = world.process("a");
+        world.await(namespace.create("s", StreamConfig.DEFAULT));
+        StreamWriter first = world.await(namespace.openWriter("s"));
+        world.await(first.append(LogRecord.of("x")));
+        long ledger = world.ledgers.ids().get(0);
+        world.await(first.close());
+        for (long entry = 0; entry < 3; entry++) {
+            world.ledgers.lose(ledger, entry);
+        }
+
+        assertThat(catchThrowable(() -> world.await(namespace.openWriter("s"))))
+                .hasMessageContaining("daybook stream force-close s --segment 1");
+
+        world.await(namespace.forceClose("s", 1));
+        StreamWriter next = world.await(namespace.openWriter("s"));
+        assertThat(world.await(next.append(LogRecord.of("y"))).firstOffset()).isEqualTo(1);
+    }
+
+    @Test
     void aRepeatedVersionDoesNotLetACachedRecordOverwriteNewerMetadata() {
         Namespace namespace = world.process("a");
         world.await(namespace.create("s", StreamConfig.DEFAULT));

@@ -407,8 +407,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             return;
         }
         if (failed instanceof LedgerException.DataLost) {
-            fail(new StreamException.DataLost("offset %d of stream %s cannot be read: %s"
-                    .formatted(readAhead.position(), name(), failed.getMessage())));
+            fail(new StreamException.DataLost(
+                    "offset %d of stream %s cannot be read: %s; if it was truncated before a metadata restore, truncate the stream again"
+                            .formatted(readAhead.position(), name(), failed.getMessage())));
             return;
         }
         long stalled = loop.clock().nanos() - progressNanos;

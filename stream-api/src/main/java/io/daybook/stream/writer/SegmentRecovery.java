@@ -249,14 +249,24 @@ final class SegmentRecovery {
     private void require(SegmentInfo segment, boolean ok, String what) {
         if (!ok) {
             throw new StreamException.Corrupt(
-                    "%s of stream %s is damaged: %s".formatted(segment, record.name(), what), null);
+                    "%s of stream %s is damaged: %s%s".formatted(segment, record.name(), what, advice(segment)), null);
         }
+    }
+
+    /** A prepared segment is given up together with the open one before it. */
+    private String advice(SegmentInfo segment) {
+        SegmentInfo culprit =
+                segment.state() == SegmentInfo.State.NEXT ? record.unended().get(0) : segment;
+        return culprit.state() == SegmentInfo.State.NEXT
+                ? ""
+                : "; if the data is gone, as after a metadata restore, continue without it: 'daybook stream force-close %s --segment %d'"
+                        .formatted(record.name(), culprit.seq());
     }
 
     private Throwable unlessGone(SegmentInfo segment, @Nullable Throwable failure) {
         if (failure instanceof LedgerException.NoSuchLedger || failure instanceof LedgerException.DataLost) {
-            return new StreamException.DataLost(
-                    "%s of stream %s cannot be recovered: %s".formatted(segment, record.name(), failure.getMessage()));
+            return new StreamException.DataLost("%s of stream %s cannot be recovered: %s%s"
+                    .formatted(segment, record.name(), failure.getMessage(), advice(segment)));
         }
         return failure == null ? new IllegalStateException("no answer") : failure;
     }
