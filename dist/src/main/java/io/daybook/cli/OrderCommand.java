@@ -4,11 +4,12 @@ import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.time.SystemClock;
+import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.BookieOrderStore;
 import io.daybook.ledger.metadata.BookieOrders;
 import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import java.time.Duration;
@@ -40,6 +41,7 @@ abstract class OrderCommand extends OnBookie {
                         ExitCode.NOT_FOUND,
                         "the cluster knows no bookie %s; see 'daybook bookie list'".formatted(bookie));
             }
+            prepare(connection);
             BookieOrderStore orders = new BookieOrderStore(connection.store(), connection.layout());
             BookieOrders now =
                     orders.change(bookie, this::change, connection.loop()).join();
@@ -66,6 +68,9 @@ abstract class OrderCommand extends OnBookie {
         watch.close();
         return obeyed;
     }
+
+    /** Reads what {@link #change} needs from the cluster. */
+    void prepare(Connection connection) {}
 
     abstract BookieOrders change(BookieOrders before);
 
@@ -149,6 +154,8 @@ abstract class OrderCommand extends OnBookie {
         @ArgGroup
         private Choice choice = new Choice();
 
+        private long untilMillis;
+
         static final class Choice {
             @Option(names = "--for", paramLabel = "TIME", description = "how long at most, such as 2h (default 1h)")
             private Duration time = Duration.ofHours(1);
@@ -173,9 +180,19 @@ abstract class OrderCommand extends OnBookie {
             return null;
         }
 
+        /** A local clock that is ahead would suspend repairs for too long. */
+        @Override
+        void prepare(Connection connection) {
+            if (!choice.end) {
+                CheckedClock clock = ClusterClock.checkOnce(connection.store(), connection.layout(), connection.loop())
+                        .join();
+                untilMillis = clock.millis() + choice.time.toMillis();
+            }
+        }
+
         @Override
         BookieOrders change(BookieOrders before) {
-            return before.withMaintenance(choice.end ? 0 : SystemClock.INSTANCE.millis() + choice.time.toMillis());
+            return before.withMaintenance(untilMillis);
         }
 
         @Override

@@ -9,12 +9,14 @@ import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.AuditState;
 import io.daybook.ledger.metadata.BookieOrderStore;
 import io.daybook.ledger.metadata.BookieOrders;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.RepairNotes;
 import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.Versioned;
 import java.time.Duration;
 import java.util.Map;
@@ -51,6 +53,7 @@ final class BookieAudit {
     /** A repair or a client that still saw the bookie as registered may have placed copies on it. */
     private static final Duration MARK_AGAIN_INTERVAL = Duration.ofMinutes(10);
 
+    private final SameClusterStore metadata;
     private final RepairNotes<AuditState> store;
     private final BookieOrderStore orders;
     private final RepairMarks marks;
@@ -73,6 +76,7 @@ final class BookieAudit {
     private int lastDelayVersion = -1;
 
     BookieAudit(RepairAccess access, RepairMarks marks, LedgerIndex ledgers, BooleanSupplier elected) {
+        this.metadata = access.store();
         this.store = AuditState.in(access.store(), access.store().cluster());
         this.orders = new BookieOrderStore(access.store(), access.store().cluster());
         this.marks = marks;
@@ -259,8 +263,15 @@ final class BookieAudit {
                     LOG.warn("the orders for bookie {} are ignored: {}", bookie, failure.getMessage());
                     return BookieOrders.NONE;
                 })
-                .thenApply(ordered -> Duration.ofMillis(
-                        ordered.maintenanceMillis() - loop.clock().millis()));
+                .thenCompose(ordered -> timeUntil(ordered.maintenanceMillis()));
+    }
+
+    /** A local clock that is behind must not suspend repairs for longer than the operator asked. */
+    private Promise<Duration> timeUntil(long millis) {
+        return millis <= loop.clock().millis()
+                ? loop.completed(Duration.ZERO)
+                : ClusterClock.checkOnce(metadata, metadata.cluster(), loop)
+                        .thenApply(clock -> Duration.ofMillis(millis - clock.latestMillis()));
     }
 
     private Promise<AuditState> load(BookieId bookie) {

@@ -329,6 +329,24 @@ final class RepairTest {
     }
 
     @Test
+    void anAuditorWhoseClockIsBehindEndsMaintenanceOnTime() {
+        RepairedCluster cluster = new RepairedCluster(4);
+        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        BookieId away = cluster.record(ledger).lastFragment().bookies().get(0);
+        long until = cluster.world.node("admin").clock().millis() + LATER.toMillis();
+        cluster.order(away, before -> before.withMaintenance(until));
+        cluster.bookie(away).crash();
+        cluster.world.node("m1").clock().step(Duration.ofDays(-8));
+        cluster.repair(Duration.ZERO);
+
+        cluster.world.runFor(LATER.minus(SOON));
+        assertThat(cluster.record(ledger).lastFragment().bookies()).contains(away);
+        cluster.world.runFor(LATER);
+
+        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(away);
+    }
+
+    @Test
     void aBookieThatTakesNewEntriesAgainIsNotEmptiedAnyMore() {
         RepairedCluster cluster = new RepairedCluster(4);
         LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);

@@ -113,6 +113,17 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         return clock;
     }
 
+    /** Checks the clock of {@code loop} once, for immediate use, and reports no skew. Fails with {@link MetaException}. */
+    public static Promise<CheckedClock> checkOnce(MetaStore store, ClusterLayout cluster, Loop loop) {
+        ClusterClock clock =
+                new ClusterClock(store, cluster.ownRoot(), "once", null, loop.clock(), loop, new Metrics());
+        clock.checks.close();
+        return Async.on(loop, clock::sample).thenCompose(clock::decide).thenApply(result -> {
+            clock.estimate = result;
+            return clock;
+        });
+    }
+
     /** Starts the checks, and completes once one has succeeded. Fails with {@link MetaException}. */
     public Promise<Void> ready() {
         return estimate == null ? checks.runNow() : loop.completed(null);
@@ -188,44 +199,41 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     }
 
     private Promise<Void> runCheck() {
-        return sample().thenCompose(sample -> {
-            if (Math.abs(sample.skewMillis()) > TOLERANCE_MILLIS) {
-                return readVotes(sample).thenAccept(votes -> onDisagreement(sample, votes));
-            }
-            onAgreement(sample);
-            return loop.completed(null);
+        return sample().thenCompose(sample -> decide(sample).thenAccept(result -> {
+            estimate = result;
+            report(sample.skewMillis(), result);
+        }));
+    }
+
+    private Promise<Estimate> decide(Sample sample) {
+        long own = sample.localMillis();
+        long theirs = sample.storeMillisMin();
+        if (Math.abs(sample.skewMillis()) <= TOLERANCE_MILLIS) {
+            return loop.completed(new Estimate(sample.nanos(), own, theirs, own, Math.max(own, theirs), true));
+        }
+        return readVotes(sample).thenApply(votes -> {
+            long lead = votes.stream()
+                    .mapToLong(vote -> Long.signum(Math.abs(vote - theirs) - Math.abs(vote - own)))
+                    .sum();
+            long best = lead == 0 ? Math.min(own, theirs) : lead > 0 ? own : theirs;
+            long latest = lead == 0 ? Math.max(own, sample.storeMillisMax()) : lead > 0 ? own : sample.storeMillisMax();
+            return new Estimate(sample.nanos(), own, theirs, best, latest, lead != 0);
         });
     }
 
-    private void onAgreement(Sample sample) {
-        long latest = Math.max(sample.localMillis(), sample.storeMillisMin());
-        estimate = new Estimate(
-                sample.nanos(), sample.localMillis(), sample.storeMillisMin(), sample.localMillis(), latest, true);
-        skewSeconds.set(sample.skewMillis() / 1_000);
-        if (skewed) {
-            skewed = false;
-            LOG.info("the clock of this machine agrees with the clock of the metadata store again");
-        }
-    }
-
-    private void onDisagreement(Sample sample, List<Long> votes) {
-        long own = sample.localMillis();
-        long theirs = sample.storeMillisMin();
-        long lead = votes.stream()
-                .mapToLong(vote -> Long.signum(Math.abs(vote - theirs) - Math.abs(vote - own)))
-                .sum();
-        long best = lead == 0 ? Math.min(own, theirs) : lead > 0 ? own : theirs;
-        long latest = lead == 0 ? Math.max(own, sample.storeMillisMax()) : lead > 0 ? own : sample.storeMillisMax();
-        estimate = new Estimate(sample.nanos(), own, theirs, best, latest, lead != 0);
-        skewSeconds.set(sample.skewMillis() / 1_000);
-        if (!skewed) {
-            skewed = true;
+    private void report(long skewMillis, Estimate result) {
+        skewSeconds.set(skewMillis / 1_000);
+        boolean wasSkewed = skewed;
+        skewed = Math.abs(skewMillis) > TOLERANCE_MILLIS;
+        if (skewed && !wasSkewed) {
             LOG.warn(
                     "clock skew: this machine is {} {} the metadata store; timestamps follow the clock of {}, and"
                             + " nothing expires before both clocks allow it; synchronize the clocks",
-                    Durations.format(Duration.ofSeconds(Math.abs(sample.skewMillis()) / 1_000)),
-                    own > theirs ? "ahead of" : "behind",
-                    best == own ? "this machine" : "the metadata store");
+                    Durations.format(Duration.ofSeconds(Math.abs(skewMillis) / 1_000)),
+                    skewMillis > 0 ? "ahead of" : "behind",
+                    result.bestMillis() == result.localMillis() ? "this machine" : "the metadata store");
+        } else if (wasSkewed && !skewed) {
+            LOG.info("the clock of this machine agrees with the clock of the metadata store again");
         }
     }
 

@@ -119,6 +119,21 @@ final class ClockSkewTest {
     }
 
     @Test
+    void recordsAppendedAfterASuspensionDoNotExpireEarly() {
+        Namespace writer = createStream("writer");
+        produce(writer, 0);
+        // To a suspended machine, all wall clocks seem to step together.
+        List.of("writer", "store", "janitor", "observer").forEach(machine -> step(machine, FAR));
+
+        produce(writer, 1);
+        assertThat(produce(writer, 2).timestamp()).isCloseTo(trueMillis(), within(5_000L));
+        world.janitor();
+        run(Duration.ofMinutes(5));
+
+        assertThat(head(writer)).isEqualTo(1);
+    }
+
+    @Test
     void aWriterThatIsAheadExpiresNoProducer() {
         produce(createStream("a"), 0);
         step("writer", FAR);
