@@ -21,13 +21,14 @@ final class RetentionOptions {
     @Option(
             names = "--retention-size",
             paramLabel = "SIZE",
-            description = "delete the oldest records while more is stored, such as 10GiB; 0 keeps them")
+            description =
+                    "keep at least this much of the newest records and delete the rest, such as 10GiB; 0 keeps all")
     private @Nullable DataSize size;
 
     @Option(
             names = "--retention-unread",
             paramLabel = "BOOL",
-            description = "true keeps what a cursor has yet to read all the same")
+            description = "true keeps records that a cursor has not read, despite the limits")
     private @Nullable Boolean unread;
 
     boolean isEmpty() {

@@ -6,12 +6,13 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How long a stream keeps its records. Whole segments go, the oldest first, once one of the limits lets them; truncating by hand is always possible.
+ * The limits on the records that a stream keeps. The oldest records are deleted once either limit allows it. Sizes
+ * count the stored, compressed bytes of one copy.
  *
- * @param ageMax a segment goes when its newest record is older; zero for no limit
- * @param sizeMax segments go while all together have more stored bytes; zero for no limit
- * @param unread whether what a kept cursor has yet to read stays all the same
- * @param unreadSizeMax unless all segments together have more stored bytes than this; zero for no limit
+ * @param ageMax records are kept for at least this long, unless {@code sizeMax} deletes them; zero for no limit
+ * @param sizeMax at least this much of the newest records is kept, unless they expire; zero for no limit
+ * @param unread whether records that a kept cursor has not read are exempt from these limits
+ * @param unreadSizeMax the size limit that still applies to such records; zero for no limit
  */
 public record Retention(Duration ageMax, DataSize sizeMax, boolean unread, DataSize unreadSizeMax) {
 
@@ -35,7 +36,7 @@ public record Retention(Duration ageMax, DataSize sizeMax, boolean unread, DataS
         return FOREVER.withAgeMax(age);
     }
 
-    /** Keeps the newest records, about {@code size} of them as stored. */
+    /** Keeps the newest records, at least {@code size} of them as stored. */
     public static Retention of(DataSize size) {
         return FOREVER.withSizeMax(size);
     }
@@ -48,12 +49,12 @@ public record Retention(Duration ageMax, DataSize sizeMax, boolean unread, DataS
         return new Retention(ageMax, next, unread, unreadSizeMax);
     }
 
-    /** Keeps what a cursor has yet to read, too, up to {@code sizeMax} of all; zero for no limit. */
+    /** Also keeps records that a cursor has not read, up to a total size of {@code next}; zero for no limit. */
     public Retention withUnread(DataSize next) {
         return new Retention(ageMax, sizeMax, true, next);
     }
 
-    /** Whether anything ever goes by itself. */
+    /** Returns whether there is an age or size limit. */
     public boolean limited() {
         return !ageMax.isZero() || sizeMax.bytes() > 0;
     }

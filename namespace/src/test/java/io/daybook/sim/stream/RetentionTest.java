@@ -29,6 +29,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.StreamRecord;
+import io.daybook.stream.reader.ReaderConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -103,10 +104,44 @@ final class RetentionTest {
         StreamWriter writer = create(
                 PLAIN.withSegmentSizeMax(DataSize.kibibytes(segmentKibibytes)).withRetention(Retention.of(LIMIT)));
 
-        append(writer, 135);
+        for (int i = 0; i < 45; i++) {
+            append(writer, 3);
+            world.world.runFor(Duration.ofSeconds(1));
+        }
 
         assertThat(info().segments()).allMatch(segment -> segment.bytes() < LIMIT.bytes() / 2);
         assertLimitIsKeptAndFreed(135);
+    }
+
+    @Test
+    void aFastWriterCreatesNoMoreSegmentsThanTheJanitorCanDelete() {
+        world.janitor();
+        StreamWriter writer = create(PLAIN.withRetention(Retention.of(LIMIT)));
+
+        append(writer, 135);
+
+        assertThat(info().segments()).hasSizeLessThan(4);
+        assertLimitIsKeptAndFreed(135);
+    }
+
+    @Test
+    void aReaderContinuesInTheMiddleOfARewrittenSegment() {
+        world.config = world.config.withReader(
+                ReaderConfig.DEFAULT.toBuilder().readAheadEntries(4).build());
+        StreamWriter writer = create(PLAIN);
+        append(writer, 200);
+        world.await(writer.close());
+        StreamReader reader = world.await(world.process("reader").openReader("s", StartPosition.offset(170)));
+        world.janitor();
+
+        retain(Retention.of(LIMIT));
+        assertLimitIsKeptAndFreed(200);
+
+        for (long offset = 170; offset < 200; offset++) {
+            assertThat(world.await(reader.next(1, 1 << 20, Duration.ofSeconds(5))))
+                    .extracting(ReadRecord::offset)
+                    .containsExactly(offset);
+        }
     }
 
     @Test

@@ -44,7 +44,7 @@ final class RetentionWatch {
         this.env = env;
         this.onNewLimits = onNewLimits;
         this.onTruncated = onTruncated;
-        this.limits = RollLimits.of(stream.config());
+        this.limits = RollLimits.of(stream.config(), env.settings().readGrace());
         this.head = stream.head();
         this.reads = new PeriodicTask(
                 env.loop(),
@@ -87,7 +87,7 @@ final class RetentionWatch {
                     Deadline.nanos(env.settings().readGrace()));
             truncationTimer = env.loop().schedule(delayNanos, () -> onTruncated.accept(head));
         }
-        RollLimits next = RollLimits.of(stream.config());
+        RollLimits next = RollLimits.of(stream.config(), env.settings().readGrace());
         if (!next.equals(limits)) {
             limits = next;
             onNewLimits.run();

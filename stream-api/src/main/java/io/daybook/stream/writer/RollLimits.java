@@ -1,5 +1,6 @@
 package io.daybook.stream.writer;
 
+import io.daybook.base.time.Deadline;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import java.time.Duration;
@@ -10,26 +11,30 @@ import java.time.Duration;
  *
  * @param bytes limits all stored bytes
  * @param recordBytes limits the bytes of batches with records, which are what retention counts
+ * @param recordBytesDelayNanos the age from which {@code recordBytes} applies. A stream can list only so many garbage
+ *     ledgers, so a fast writer must not create segments faster than the janitor can delete them.
  */
-record RollLimits(long bytes, long recordBytes, long ageNanos) {
+record RollLimits(long bytes, long recordBytes, long recordBytesDelayNanos, long ageNanos) {
     private static final int SEGMENTS_PER_LIMIT = 4;
+    private static final int SEGMENTS_PER_READ_GRACE_MAX = 300;
     private static final long BYTES_MIN = 64 << 10;
     private static final Duration AGE_MIN = Duration.ofSeconds(1);
 
-    static RollLimits of(StreamConfig config) {
+    static RollLimits of(StreamConfig config, Duration readGrace) {
         Retention retention = config.retention();
+        long ageMinNanos = Math.max(AGE_MIN.toNanos(), Deadline.nanos(readGrace) / SEGMENTS_PER_READ_GRACE_MAX);
+        long ageNanos = config.segmentAgeMax().toNanos();
+        if (!retention.ageMax().isZero()) {
+            ageNanos =
+                    Math.min(ageNanos, Math.max(ageMinNanos, retention.ageMax().toNanos() / SEGMENTS_PER_LIMIT));
+        }
         long size = retention.sizeMax().bytes();
         if (size == 0 && retention.unread() && retention.limited()) {
             size = retention.unreadSizeMax().bytes();
         }
-        long ageNanos = config.segmentAgeMax().toNanos();
-        if (!retention.ageMax().isZero()) {
-            long share = retention.ageMax().toNanos() / SEGMENTS_PER_LIMIT;
-            ageNanos = Math.min(ageNanos, Math.max(AGE_MIN.toNanos(), share));
-        }
-        return new RollLimits(
-                config.segmentSizeMax().bytes(),
-                size == 0 ? Long.MAX_VALUE : Math.max(BYTES_MIN, size / SEGMENTS_PER_LIMIT),
-                ageNanos);
+        long bytes = config.segmentSizeMax().bytes();
+        return size == 0
+                ? new RollLimits(bytes, Long.MAX_VALUE, 0, ageNanos)
+                : new RollLimits(bytes, Math.max(BYTES_MIN, size / SEGMENTS_PER_LIMIT), ageMinNanos, ageNanos);
     }
 }

@@ -322,6 +322,8 @@ final class SegmentChain implements OwnerLease.Listener {
                 } else {
                     makeSuccessor(ledgers.create());
                 }
+            } else {
+                considerRollIn(ROLL_PAUSE_NANOS);
             }
         } else if (ready == null && !paused && segment.isHalfFull(now)) {
             makeSuccessor(ledgers.prepare());

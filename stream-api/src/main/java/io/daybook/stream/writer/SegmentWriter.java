@@ -288,7 +288,8 @@ final class SegmentWriter {
     boolean isFull(long nowNanos) {
         return hasData
                 && (bytes >= limits.bytes()
-                        || recordBytes >= limits.recordBytes()
+                        || (recordBytes >= limits.recordBytes()
+                                && nowNanos - openedNanos >= limits.recordBytesDelayNanos())
                         || nowNanos - tooOldNanos >= 0
                         || entries >= ENTRIES_MAX
                         || ledger.metadata().fragments().size() > FRAGMENTS_MAX);
@@ -303,9 +304,11 @@ final class SegmentWriter {
         return rollDue;
     }
 
-    /** Time until it is half or wholly too old. */
+    /** Returns the time until its age alone can make the segment half full or full. */
     long nanosToNextAge(long nowNanos) {
-        return (nowNanos - halfOldNanos < 0 ? halfOldNanos : tooOldNanos) - nowNanos;
+        long byAge = (nowNanos - halfOldNanos < 0 ? halfOldNanos : tooOldNanos) - nowNanos;
+        long bySize = openedNanos + limits.recordBytesDelayNanos() - nowNanos;
+        return bySize > 0 ? Math.min(byAge, bySize) : byAge;
     }
 
     // ---- what became of batches
