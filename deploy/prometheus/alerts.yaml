@@ -16,6 +16,13 @@ groups:
           summary: "{{ $value }} ledgers have lacked copies for an hour"
           action: "`daybook cluster audit` tells what each waits for."
 
+      - alert: DaybookCopiesAtRisk
+        expr: max(daybook_repair_down_bookies) > 0 or max(daybook_repair_suspect_ledgers) > 0
+        for: 1h
+        annotations:
+          summary: A bookie has been down, or has had lost or damaged entries, for an hour
+          action: "`daybook cluster audit` names it. Decommission a bookie that will not return."
+
       - alert: DaybookNobodyAudits
         expr: sum(daybook_repair_auditor) == 0
         for: 15m

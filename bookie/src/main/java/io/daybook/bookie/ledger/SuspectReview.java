@@ -67,6 +67,9 @@ public final class SuspectReview {
     private boolean firstRound = true;
     private long cleared;
 
+    /** Whether the round has seen a suspect ledger that is not closed. Its metadata may name this bookie later. */
+    private boolean sawOpenLedger;
+
     /** @param trust clears the flag of a ledger, on the loop that owns it; see {@link HostedLedger#trust} */
     public SuspectReview(
             TieredEntryStore store,
@@ -116,6 +119,7 @@ public final class SuspectReview {
         recent.stream().forEach(suspects::add);
         damagedDuringRound = new LedgerSet();
         cleared = 0;
+        sawOpenLedger = false;
         interval = interval.equals(IDLE_INTERVAL) ? INTERVAL_MIN : min(interval.multipliedBy(2), INTERVAL_MAX);
         return listSuspects(-1, suspects)
                 .thenCompose(listed -> reportNew(suspects))
@@ -154,7 +158,7 @@ public final class SuspectReview {
             interval = INTERVAL_MIN;
         }
         return cluster.report(count).thenRun(() -> {
-            if (count == 0) {
+            if (count == 0 && !sawOpenLedger) {
                 interval = IDLE_INTERVAL;
             }
         });
@@ -191,6 +195,7 @@ public final class SuspectReview {
     }
 
     private Promise<Boolean> review(long id, LedgerMetadata metadata, Loop owner) {
+        sawOpenLedger |= !metadata.closed();
         Promise<Boolean> complete = metadata.closed()
                 ? loop.adopt(new LocalCopies(store, id, metadata, self, owner).allReadable())
                 : loop.completed(false);

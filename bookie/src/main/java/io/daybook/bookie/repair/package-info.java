@@ -1,11 +1,13 @@
 /**
- * Auto-recovery: what a lost bookie had is copied from the others, without anybody's doing.
+ * Auto-recovery: restores lost copies from the remaining ones, without an operator.
  *
- * <p>{@link io.daybook.bookie.repair.AutoRecovery} runs in each bookie. One of them has the {@code Auditor}, who marks the ledgers of bookies that stay away; {@code LedgersByBookie} tells which
- * those are. All have a {@code Replicator}, who works off the marks in {@code MarkOrder}: a {@code LedgerRepair} for each, with a {@code FragmentCopy} for each fragment.
+ * <p>{@link io.daybook.bookie.repair.AutoRecovery} runs in each bookie. The elected {@code Auditor} marks the ledgers that
+ * lack copies. Every bookie's {@code Replicator} takes marked ledgers in {@code MarkOrder}, and runs a
+ * {@code LedgerRepair} for each. {@code RepairPlan} decides its steps, and {@code FragmentRepair} executes those that copy
+ * entries. {@link io.daybook.bookie.repair.CopyAudit} checks copies for operators.
  *
- * <p>All of it belongs to one loop, the bookie's but for that; it meets other bookies, and its own, as a ledger client does. Nothing here is needed by those who
- * write and read. Marks and locks: docs/formats/metadata.md, section 10.
+ * <p>All of it belongs to one loop. It accesses bookies, including its own, as a ledger client does. Writers and readers
+ * need nothing from this package. Formats: docs/formats/metadata.md, section 10.
  */
 @NullMarked
 package io.daybook.bookie.repair;

@@ -71,6 +71,11 @@ final class DamagedDiskRepairTest {
     }
 
     private void start(BookieId bookie) {
+        launch(bookie);
+        world.runFor(Duration.ofSeconds(1));
+    }
+
+    private void launch(BookieId bookie) {
         SimNode node = world.node(bookie.value());
         Map<String, Object> settings = Map.of(
                 "bookie.folder",
@@ -105,7 +110,6 @@ final class DamagedDiskRepairTest {
                 EntryIndex::heap,
                 new UnpooledByteBufAllocator(false));
         servers.put(bookie, world.await(BookieServer.start(BookieConfig.from(ConfigTree.of("test", settings)), seams)));
-        world.runFor(Duration.ofSeconds(1));
     }
 
     private void stop(BookieId bookie) {
@@ -183,7 +187,7 @@ final class DamagedDiskRepairTest {
         assertThat(found.damaged()).isEqualTo(Map.of(D1, 5L));
         assertThat(world.await(audit.requestRepair(found))).isTrue();
 
-        // The bookie itself confirms the damage only after ten seconds.
+        // A new repairer sees the mark at once, long before the bookie itself has confirmed the damage.
         world.runFor(Duration.ofSeconds(1));
         cluster.repair(LOST_AFTER);
         world.runFor(Duration.ofSeconds(2));
@@ -229,7 +233,9 @@ final class DamagedDiskRepairTest {
         stop(D1);
         world.await(scrubs.update(D1, state -> state.requested(List.of(ledger)), operator.loop("main")));
 
-        start(D1);
+        // The scrub needs 100 ms to confirm the damage.
+        launch(D1);
+        world.runFor(Duration.ofMillis(20));
 
         assertThat(Objects.requireNonNull(world.await(audit.of(ledger))).suspect())
                 .containsExactly(D1);
