@@ -133,6 +133,8 @@ class StreamIdentityTest {
     void twoConsumersInOneProcessNeverBothHoldACursor() {
         LogStream stream = world.await(namespace.create("s"));
         for (int i = 0; i < 20; i++) {
+            world.await(world.await(stream.openCursor("c" + i, CursorOptions.DEFAULT))
+                    .release());
             CompletableFuture<StreamCursor> first = stream.openCursor("c" + i, CursorOptions.DEFAULT);
             CompletableFuture<StreamCursor> second = stream.openCursor("c" + i, CursorOptions.DEFAULT);
             world.world.runFor(Duration.ofSeconds(1));
