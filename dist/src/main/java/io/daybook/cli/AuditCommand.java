@@ -87,10 +87,11 @@ final class AuditCommand extends OnCluster {
             table.print(System.out, output.json());
         }
         if (!status.marks().isEmpty()) {
-            Table table = new Table("ledger", "bookie", "reason", "since", "obstacle");
+            LedgerTable table = new LedgerTable(access, "ledger", "bookie", "reason", "since", "obstacle");
             status.marks()
                     .forEach(mark -> mark.missing()
                             .forEach((bookie, reasons) -> table.row(
+                                    mark.ledger(),
                                     mark.ledger(),
                                     bookie,
                                     reasons.stream().map(RepairReason::words).collect(Collectors.joining(", ")),
@@ -128,7 +129,7 @@ final class AuditCommand extends OnCluster {
     private boolean auditCopies(RepairAccess access) {
         CopyAudit audit = new CopyAudit(access);
         long[] ledgers = access.home().metadata().list(access.home().loop()).join();
-        Table table = new Table("ledger", "bookie", "missing", "problem");
+        LedgerTable table = new LedgerTable(access, "ledger", "bookie", "missing", "problem");
         long entries = 0;
         int lacking = 0;
         int marked = 0;
@@ -147,7 +148,7 @@ final class AuditCommand extends OnCluster {
                     if (!(Futures.cause(failure) instanceof MalformedMetadataException malformed)) {
                         throw failure;
                     }
-                    table.row(ledgers[i], "", "", String.valueOf(malformed.getMessage()));
+                    table.row(ledger, ledgers[i], "", "", String.valueOf(malformed.getMessage()));
                     lacking++;
                 }
                 progress.reach(i + 1);
@@ -163,11 +164,12 @@ final class AuditCommand extends OnCluster {
         return lacking == 0;
     }
 
-    private static void addRows(Table table, CopyAudit.Copies found) {
-        long ledger = found.ledger().value();
-        found.missing().forEach((bookie, count) -> table.row(ledger, bookie, count, ""));
-        found.damaged().forEach((bookie, count) -> table.row(ledger, bookie, count, "has damaged copies"));
-        found.silent().forEach((bookie, problem) -> table.row(ledger, bookie, "", problem));
+    private static void addRows(LedgerTable table, CopyAudit.Copies found) {
+        LedgerId ledger = found.ledger();
+        found.missing().forEach((bookie, count) -> table.row(ledger, ledger.value(), bookie, count, ""));
+        found.damaged()
+                .forEach((bookie, count) -> table.row(ledger, ledger.value(), bookie, count, "has damaged copies"));
+        found.silent().forEach((bookie, problem) -> table.row(ledger, ledger.value(), bookie, "", problem));
     }
 
     /** Tells the operator if requested repairs will wait. */

@@ -10,6 +10,7 @@ import io.daybook.ledger.metadata.Cookie;
 import io.daybook.ledger.metadata.CookieStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -47,12 +48,18 @@ final class DecommissionCommand extends OnBookie {
             RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
         Loop loop = access.home().loop();
         Versioned<Cookie> cookie = cookie(access, bookie);
-        Drain.Left left = new Drain(access, bookie).step(true).join();
+        Drain drain = new Drain(access, bookie);
+        Drain.Left left = drain.step(true).join();
         if (left.ledgers() > 0) {
+            LedgerOwners owners = new LedgerOwners(access);
+            String examples = drain.pending().join().stream()
+                    .map(pending ->
+                            owners.find(pending.ledger(), pending.metadata()).describe(pending.ledger()))
+                    .collect(Collectors.joining(", "));
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "%d ledgers still need bookie %s; 'daybook bookie replace %s' has them copied first"
-                            .formatted(left.ledgers(), bookie, bookie));
+                    "%d ledgers still need bookie %s, such as %s; 'daybook bookie replace %s' has them copied first"
+                            .formatted(left.ledgers(), bookie, examples, bookie));
         }
         if (!left.certain()) {
             throw OtherCopies.unreadableMetadata(bookie);

@@ -24,7 +24,7 @@ final class OtherCopies {
     static void prove(RepairAccess access, BookieId bookie, OutputOptions output, String otherwise) {
         CopyAudit audit = new CopyAudit(access);
         CopyAudit.Named named = audit.naming(bookie).join();
-        int failed = search(named.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
+        int failed = search(access, named.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
         if (failed > 0) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -48,7 +48,7 @@ final class OtherCopies {
                         access.home().metadata().list(access.home().loop()).join())
                 .mapToObj(LedgerId::new)
                 .toList();
-        int failed = search(ledgers, new CopyAudit(access)::unreadable, output);
+        int failed = search(access, ledgers, new CopyAudit(access)::unreadable, output);
         if (failed > 0) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -67,14 +67,21 @@ final class OtherCopies {
 
     /** Prints the entries that {@code search} finds, and returns the number of ledgers that have any. */
     private static int search(
-            List<LedgerId> ledgers, Function<LedgerId, Promise<List<OnlyCopies>>> search, OutputOptions output) {
-        Table table = new Table("ledger", "firstEntry", "lastEntry", "reason");
+            RepairAccess access,
+            List<LedgerId> ledgers,
+            Function<LedgerId, Promise<List<OnlyCopies>>> search,
+            OutputOptions output) {
+        LedgerTable table = new LedgerTable(access, "ledger", "firstEntry", "lastEntry", "reason");
         int failed = 0;
         try (Progress progress = new Progress("verifying copies", "ledgers", ledgers.size(), SystemClock.INSTANCE)) {
             for (int i = 0; i < ledgers.size(); i++) {
                 List<OnlyCopies> found = search.apply(ledgers.get(i)).join();
-                found.forEach(range ->
-                        table.row(range.ledger(), range.first(), range.last() < 0 ? "" : range.last(), range.why()));
+                found.forEach(range -> table.row(
+                        range.ledger(),
+                        range.ledger(),
+                        range.first(),
+                        range.last() < 0 ? "" : range.last(),
+                        range.why()));
                 failed += found.isEmpty() ? 0 : 1;
                 progress.reach(i + 1);
             }

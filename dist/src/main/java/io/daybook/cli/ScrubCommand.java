@@ -41,7 +41,7 @@ final class ScrubCommand extends OnBookie {
                         "bookie %s could not verify all its entries: %s; see its log"
                                 .formatted(bookie, result.failure()));
             }
-            print(bookie, result);
+            print(access, bookie, result);
             if (result.damagedLedgers() == 0) {
                 return ExitCode.OK;
             }
@@ -105,10 +105,10 @@ final class ScrubCommand extends OnBookie {
         }
     }
 
-    private void print(BookieId bookie, ScrubState result) {
+    private void print(RepairAccess access, BookieId bookie, ScrubState result) {
         if (!result.damaged().isEmpty()) {
-            Table table = new Table("ledger", "problem");
-            result.damaged().forEach(ledger -> table.row(ledger.value(), "has damaged or missing entries"));
+            LedgerTable table = new LedgerTable(access, "ledger", "problem");
+            result.damaged().forEach(ledger -> table.row(ledger, ledger.value(), "has damaged or missing entries"));
             table.print(System.out, output.json());
         }
         Map<String, Object> summary = new LinkedHashMap<>();

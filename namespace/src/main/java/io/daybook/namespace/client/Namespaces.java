@@ -266,7 +266,8 @@ public final class Namespaces {
                 directory,
                 new NameListing(store, layout, loop),
                 new CursorNodes(store, layout),
-                new RecordDeletion(store, layout, records, config.writer().upkeep(), checked, loop),
+                new RecordDeletion(
+                        store, layout, records, ledgers, config.writer().upkeep(), checked, loop),
                 checked,
                 writers,
                 readers,

@@ -8,16 +8,23 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,8 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class RecordDeletion {
     private static final Logger LOG = LoggerFactory.getLogger(RecordDeletion.class);
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(10);
 
     private final StreamMetadataStore streams;
+    private final LedgerClient ledgers;
     private final UpkeepMutations mutations;
     private final ClusterClock clock;
     private final Loop loop;
@@ -42,10 +51,12 @@ public final class RecordDeletion {
             MetaStore store,
             NamespaceLayout layout,
             StreamMetadataStore streams,
+            LedgerClient ledgers,
             UpkeepMutations mutations,
             ClusterClock clock,
             Loop loop) {
         this.streams = streams;
+        this.ledgers = ledgers;
         this.mutations = mutations;
         this.clock = clock;
         this.loop = loop;
@@ -76,17 +87,45 @@ public final class RecordDeletion {
                 .thenCompose(metadata -> checkTime(metadata, beforeMillis, offset, callerAheadMillis));
     }
 
-    /** Gives up a segment, as {@link UpkeepMutations#forceClose} describes. The clock must be ready. */
+    /**
+     * Gives up a segment, as {@link UpkeepMutations#forceClose} describes, and fences its writer if the segment was open.
+     * The clock must be ready.
+     */
     public Promise<Void> forceClose(StreamId stream, long seq) {
-        return Async.on(
-                        loop,
-                        () -> new StreamRecords(streams, stream, loop)
-                                .change(UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true))
-                .thenAccept(metadata -> LOG.info(
-                        "gave up the records of {} of stream {}: force-close command stream={}",
-                        metadata.segment(seq),
-                        metadata.name(),
-                        stream));
+        StreamRecords records = new StreamRecords(streams, stream, loop);
+        return Async.on(loop, () -> records.read(deadline()))
+                .thenCompose(before -> records.change(
+                                UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
+                        .thenCompose(after -> {
+                            LOG.info(
+                                    "gave up the records of {} of stream {}: force-close command stream={}",
+                                    after.segment(seq),
+                                    after.name(),
+                                    stream);
+                            List<SegmentInfo> abandoned =
+                                    after.epoch() == before.epoch() ? List.of() : before.unended();
+                            return Async.forEach(loop, abandoned, 2, segment -> fence(stream, segment));
+                        }));
+    }
+
+    /**
+     * Without a fence, a live writer would go on acknowledging appends to the lost segment until it next renews its lease.
+     * The recovery usually fails, because force-close is meant for segments whose bookies are gone. The bookies that are
+     * still reachable are fenced all the same.
+     */
+    private Promise<Void> fence(StreamId stream, SegmentInfo segment) {
+        CompletableFuture<Void> recovered = SegmentLedgers.takeOver(
+                        ledgers, stream, segment, OpenOptions.DEFAULT.withLoop(loop))
+                .thenAccept(LedgerReader::close);
+        return Async.withTimeout(loop, FENCE_TIMEOUT, "fencing ledger " + segment.ledger(), recovered)
+                .recoverWith(Exception.class, failure -> {
+                    LOG.info(
+                            "{} was given up without being recovered: {} stream={}",
+                            segment,
+                            failure.getMessage(),
+                            stream);
+                    return loop.completed(null);
+                });
     }
 
     static void logTruncation(StreamMetadata before, StreamMetadata after, String reason) {

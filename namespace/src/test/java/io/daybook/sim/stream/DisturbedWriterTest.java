@@ -128,6 +128,13 @@ class DisturbedWriterTest {
     }
 
     @Test
+    void aWriterWhoseSegmentWasGivenUpAcknowledgesNothingMore() {
+        world.await(world.process("b").forceClose("s", 1));
+
+        assertThatThrownBy(() -> world.await(append(1))).isInstanceOf(StreamException.OwnershipLost.class);
+    }
+
+    @Test
     void aWriterWhoseEmptySegmentWasDeletedContinues() {
         world.await(writer.roll());
         world.world.runFor(Duration.ofSeconds(1));

@@ -1,0 +1,32 @@
+package io.daybook.cli;
+
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.client.RepairAccess;
+import java.io.PrintStream;
+import java.util.Arrays;
+import java.util.stream.Stream;
+
+/** A {@link Table} whose rows are about ledgers. It adds two last columns: the ledger's stream and its owner. */
+final class LedgerTable {
+    private final RepairAccess access;
+    private final LedgerOwners owners;
+    private final Table table;
+
+    LedgerTable(RepairAccess access, String... headings) {
+        this.access = access;
+        this.owners = new LedgerOwners(access);
+        this.table = new Table(Stream.concat(Arrays.stream(headings), Stream.of("stream", "owner"))
+                .toArray(String[]::new));
+    }
+
+    /** Adds a row about {@code ledger}, with one cell for each heading that was given. */
+    void row(LedgerId ledger, Object... cells) {
+        LedgerOwners.Use use = owners.find(ledger, access.home().metadata());
+        table.row(Stream.concat(Arrays.stream(cells), Stream.of(use.stream(), use.owner()))
+                .toArray());
+    }
+
+    void print(PrintStream out, boolean json) {
+        table.print(out, json);
+    }
+}
