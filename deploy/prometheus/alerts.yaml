@@ -70,3 +70,9 @@ groups:
         annotations:
           summary: The clock of {{ $labels.instance }} differs from ZooKeeper's by {{ $value }} seconds, which can delay retention
           action: Check the time synchronization of that machine, or of ZooKeeper's leader if all instances report skew.
+
+      - alert: DaybookMetadataRestored
+        expr: max(daybook_gc_stopped) == 1
+        annotations:
+          summary: The metadata was restored from a backup, so bookies delete no ledgers and their disks fill up
+          action: Run `daybook cluster restore-report`, salvage what you need, then run `daybook cluster resume-gc`.

@@ -20,6 +20,7 @@ import io.daybook.ledger.metadata.CookieStore;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.LedgerRanges;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
 import io.daybook.ledger.metadata.RestoreReports;
@@ -110,6 +111,7 @@ final class RestoredMetadataTest {
     @ParameterizedTest
     @EnumSource
     void keepsACopyThatTheRestoredMetadataAssignsElsewhere(During during) {
+        world.await(new RepairMarks(admin.metaStore(), cluster).prepare(loop));
         start();
         LedgerId ledger = create();
         change(ledger, on("b2").withClosed(0, 8));
@@ -125,6 +127,8 @@ final class RestoredMetadataTest {
 
         assertThat(read(ledger)).isEqualTo(Status.OK);
         assertThat(reported()).containsOnlyKeys(Reason.UNASSIGNED);
+        resume();
+        assertThat(read(ledger)).isEqualTo(Status.NO_SUCH_LEDGER);
     }
 
     @Test
