@@ -54,6 +54,19 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
+    void aNodeThatIsCreatedAgainAfterTwoDeletionsStays() {
+        for (int deletions = 0; deletions < 2; deletions++) {
+            await(store.ensure("/a", loop()));
+            await(store.delete("/a", MetaStore.ANY_VERSION, loop()));
+            world.runFor(Duration.ofSeconds(35));
+        }
+        await(store.ensure("/a", loop()));
+        world.runFor(Duration.ofMinutes(1));
+
+        assertThat(world.metadata().node("/a")).isNotNull();
+    }
+
+    @Test
     void aRestoreTakesNodesVersionsAndSequencesBackAndEndsSessions() {
         await(store.ensure("/a", loop()));
         await(store.create("/ephemeral", new byte[0], Mode.EPHEMERAL, loop()));

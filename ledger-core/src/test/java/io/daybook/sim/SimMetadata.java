@@ -392,7 +392,7 @@ public final class SimMetadata {
         childrenChanged(parent, parent.now(), touched);
         world.after(FORGET_NANOS, true, () -> {
             if (node.forgettable()) {
-                parent.forget(node.path().substring(node.path().lastIndexOf('/') + 1));
+                parent.forget(node);
             }
         });
     }

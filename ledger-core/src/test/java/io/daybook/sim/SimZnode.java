@@ -95,8 +95,9 @@ final class SimZnode {
         return children.computeIfAbsent(name, n -> new SimZnode(path.equals("/") ? "/" + n : path + "/" + n, this));
     }
 
-    void forget(String name) {
-        children.remove(name);
+    /** Drops this object only: it may have been forgotten before, and another one may have its name by now. */
+    void forget(SimZnode child) {
+        children.remove(child.path.substring(child.path.lastIndexOf('/') + 1), child);
     }
 
     List<String> namesAt(long change) {
