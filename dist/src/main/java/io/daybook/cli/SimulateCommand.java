@@ -31,7 +31,7 @@ final class SimulateCommand implements Callable<Integer> {
             names = "--layer",
             paramLabel = "LAYER",
             defaultValue = "all",
-            description = "ledger, stream, proxy or all (default)")
+            description = "ledger, stream, proxy, cluster or all (default)")
     private String layer = "all";
 
     @Option(

@@ -1,0 +1,75 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.bookie.repair.Drain;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.BookieOrderStore;
+import io.daybook.sim.SimNode;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Drains one bookie in the background, with the steps of {@code bookie drain}. */
+final class BookieDrain {
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+    private final SimCluster cluster;
+    private final ClusterBookie bookie;
+    private final SimNode node;
+    private final Loop loop;
+    private final Runnable whenEmpty;
+    private final PeriodicTask polls;
+    private @Nullable RepairAccess access;
+    private Drain.@Nullable Left left;
+
+    /** Starts the drain. {@code whenEmpty} runs once no ledger names the bookie. */
+    BookieDrain(SimCluster cluster, ClusterBookie bookie, Runnable whenEmpty) {
+        this.cluster = cluster;
+        this.bookie = bookie;
+        this.node = cluster.newNode("drain");
+        this.loop = node.loop("main");
+        this.whenEmpty = whenEmpty;
+        this.polls = new PeriodicTask(loop, "drain", POLL_INTERVAL, this::poll);
+        polls.start(Duration.ZERO);
+    }
+
+    boolean isDone() {
+        return polls.isClosed();
+    }
+
+    private Promise<Void> poll() {
+        return connect()
+                .thenCompose(opened -> new BookieOrderStore(opened.store(), cluster.layout())
+                        .change(bookie.id(), orders -> orders.withReadOnly(true), loop)
+                        .thenCompose(ordered -> new Drain(opened, bookie.id()).step(false)))
+                .thenAccept(found -> {
+                    left = found;
+                    if (found.ledgers() == 0 && found.certain()) {
+                        polls.close();
+                        Objects.requireNonNull(access).close();
+                        whenEmpty.run();
+                    }
+                });
+    }
+
+    private Promise<RepairAccess> connect() {
+        return access != null
+                ? loop.completed(access)
+                : RepairAccess.open(
+                                ClientConfig.DEFAULT,
+                                SimCluster.URI,
+                                node.metaStore(),
+                                node.transport(),
+                                loop,
+                                node.entropy())
+                        .thenApply(opened -> access = opened);
+    }
+
+    @Override
+    public String toString() {
+        return "the drain of %s has not ended: %s".formatted(bookie.id(), left);
+    }
+}

@@ -1,0 +1,47 @@
+package io.daybook.sim.cluster;
+
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Which stream each name means, according to the acknowledged commands of the {@link Operator}. */
+final class Catalog {
+    static final List<String> NAMES = List.of("a", "b", "c");
+
+    private final SortedMap<String, TrackedStream> streams = new TreeMap<>();
+    private final SortedMap<String, Long> versions = new TreeMap<>();
+    private final Set<String> changing = new TreeSet<>();
+
+    @Nullable
+    TrackedStream find(String name) {
+        return streams.get(name);
+    }
+
+    /** Returns a copy of the current mapping. */
+    SortedMap<String, TrackedStream> streams() {
+        return new TreeMap<>(streams);
+    }
+
+    /** Notes that a command is in flight that may change the meaning of {@code name}. */
+    void beginChange(String name) {
+        changing.add(name);
+        versions.merge(name, 1L, Long::sum);
+    }
+
+    /** Notes the outcome of that command. */
+    void endChange(String name, @Nullable TrackedStream stream) {
+        changing.remove(name);
+        streams.compute(name, (key, previous) -> stream);
+    }
+
+    /** Returns a test for whether {@code name} has had one certain meaning since this call. */
+    BooleanSupplier unchanged(String name) {
+        boolean certain = !changing.contains(name);
+        long version = versions.getOrDefault(name, 0L);
+        return () -> certain && versions.getOrDefault(name, 0L) == version;
+    }
+}

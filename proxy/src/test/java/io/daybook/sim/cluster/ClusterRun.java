@@ -1,0 +1,200 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.sim.SimRandom;
+import io.daybook.sim.SimWorld;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of the whole stack. Importers append while an operator changes streams and faults strike. Then the faults
+ * end, and the cluster must settle by itself into a state in which every {@link Invariant} holds.
+ */
+final class ClusterRun {
+    private static final int STEPS = 14;
+
+    /** The auditor checks newly closed ledgers once an hour for copies that no process has reported missing. */
+    private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(70);
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
+
+    /** A bookie keeps one file open for writing, and does not compact that one. */
+    private static final long EMPTY_BOOKIE_BYTES_MAX = 256 << 10;
+
+    private final SimWorld world;
+    private final SimRandom random;
+    private final SimCluster cluster;
+    private final Catalog catalog = new Catalog();
+    private final Operator operator;
+    private final ClusterFaults faults;
+    private final StorageChecks storage;
+    private final SortedMap<String, Importer> importers = new TreeMap<>();
+    private final StreamChecks streams;
+
+    /** The step before which the metadata is backed up and restored, or -1 if it is not. */
+    private final int restoreStep;
+
+    private @Nullable MetadataRestore restored;
+
+    ClusterRun(SimWorld world) {
+        this.world = world;
+        this.random = world.random("cluster run");
+        this.cluster = new SimCluster(world);
+        this.operator = new Operator(cluster, catalog);
+        this.restoreStep = random.below(4) == 0 ? random.below(STEPS) : -1;
+        this.faults = new ClusterFaults(cluster, restoreStep < 0);
+        this.storage = new StorageChecks(cluster);
+        this.streams = new StreamChecks(cluster, catalog, "checker");
+    }
+
+    void run() {
+        startImporters("first");
+        operator.create("a");
+        operator.create("b");
+        if (random.flip()) {
+            faults.startBackgroundFaults();
+        }
+        for (int step = 0; step < STEPS; step++) {
+            if (step == restoreStep && world.happens("restore")) {
+                backUpAndRestore();
+            }
+            step(Duration.ofSeconds(20));
+        }
+        faults.end();
+        checkRecovery();
+        checkAppends();
+        if (restored != null) {
+            checkForgottenLedgers(restored);
+        }
+        checkSpace();
+    }
+
+    private void startImporters(String generation) {
+        importers.values().forEach(Importer::stop);
+        for (String name : Catalog.NAMES) {
+            importers.put(name, new Importer(cluster, catalog, name, generation + "-" + name));
+        }
+    }
+
+    private void step(Duration pauseMax) {
+        String name = anyName();
+        if (random.flip()) {
+            command(name);
+        } else {
+            faults.strike();
+        }
+        importer(random.flip() ? name : anyName()).append((int) random.magnitude(1, 30));
+        world.runFor(Duration.ofNanos(random.magnitude(10_000_000, pauseMax.toNanos())));
+        streams.sampleHeads();
+        if (restored != null) {
+            restored.checkIds(faults.victim());
+        }
+    }
+
+    private void backUpAndRestore() {
+        MetadataRestore restore = new MetadataRestore(cluster, catalog);
+        for (long steps = random.between(1, 5); steps > 0; steps--) {
+            step(Duration.ofSeconds(5));
+        }
+        if (!restore.isRecent()) {
+            return;
+        }
+        startImporters("second");
+        restore.restore();
+        restored = restore;
+        // A writer acknowledges appends until it notices the restore or its lease ends.
+        world.runFor(cluster.namespaceConfig().writer().ownerLease().multipliedBy(2));
+        // The restored metadata of these streams may list ledgers that were deleted after the backup.
+        catalog.streams().forEach((name, stream) -> {
+            if (!stream.isComplete()) {
+                operator.delete(name);
+            }
+        });
+    }
+
+    private void command(String name) {
+        String other = anyName();
+        int kind = random.below(6);
+        if (!world.happens("command")) {
+            return;
+        }
+        world.note("operator", "command", kind, Catalog.NAMES.indexOf(name));
+        switch (kind) {
+            case 0 -> operator.create(name);
+            case 1, 2 -> {
+                operator.delete(name);
+                operator.create(name);
+            }
+            case 3 -> operator.rename(name, other);
+            case 4 -> operator.truncate(name);
+            default -> operator.recoverOpenSegment(name);
+        }
+    }
+
+    private String anyName() {
+        return Catalog.NAMES.get(random.below(Catalog.NAMES.size()));
+    }
+
+    private Importer importer(String name) {
+        return Objects.requireNonNull(importers.get(name));
+    }
+
+    /** Checks what must happen without any new append: writers are idle or dead. */
+    private void checkRecovery() {
+        await(Invariant.PROGRESS, this::busyImporter);
+        BookieDrain drain = faults.drain();
+        await(Invariant.PROGRESS, () -> drain == null || drain.isDone() ? null : drain.toString());
+        await(Invariant.PROGRESS, streams::invisibleRecord);
+        streams.checkRecords();
+        await(Invariant.SPACE_FREED, streams::overdueRetention);
+        await(Invariant.COPIES_RESTORED, () -> storage.missingCopy(streams.segmentLedgers()));
+    }
+
+    /** Checks that every stream is writable and still knows its producers. */
+    private void checkAppends() {
+        importers.values().forEach(importer -> importer.append(1));
+        await(Invariant.PROGRESS, this::busyImporter);
+        await(Invariant.PROGRESS, streams::invisibleRecord);
+        streams.checkRecords();
+    }
+
+    private void checkForgottenLedgers(MetadataRestore restore) {
+        world.runFor(SimCluster.ABSENCE_CONFIRMATION.multipliedBy(3));
+        restore.checkIds(faults.victim());
+        restore.checkCopies(faults.victim());
+        operator.resumeGarbageCollection();
+    }
+
+    private void checkSpace() {
+        await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
+        streams.checkRecords();
+        if (random.below(4) == 0) {
+            Catalog.NAMES.forEach(operator::delete);
+            await(Invariant.SPACE_FREED, () -> storage.garbage(Set.of()));
+            await(Invariant.SPACE_FREED, () -> storage.entryLogsLargerThan(EMPTY_BOOKIE_BYTES_MAX));
+        }
+    }
+
+    private @Nullable String busyImporter() {
+        return importers.values().stream()
+                .filter(importer -> !importer.isIdle())
+                .map(importer -> "appends do not succeed for " + importer)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Runs the simulation until {@code problem} returns null. */
+    private void await(Invariant invariant, Supplier<@Nullable String> problem) {
+        long deadline = world.now() + SETTLE_TIMEOUT.toNanos();
+        for (String found = problem.get(); found != null; found = problem.get()) {
+            if (world.now() > deadline) {
+                throw invariant.violation("after %d minutes, %s".formatted(SETTLE_TIMEOUT.toMinutes(), found));
+            }
+            world.runFor(POLL_INTERVAL);
+        }
+    }
+}

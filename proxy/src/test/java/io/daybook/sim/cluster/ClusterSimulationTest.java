@@ -1,0 +1,43 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.sim.Scenario.Options;
+import io.daybook.sim.SimRunner;
+import io.daybook.sim.SimRunner.Summary;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The whole stack under random schedules; {@code ./daybook simulate --scenario cluster --seed S} replays one. */
+class ClusterSimulationTest {
+    private static final long FIRST_SEED = 1;
+    private static final int RUNS = 25;
+
+    @Test
+    void noInvariantBreaks() {
+        assertPasses(FIRST_SEED, RUNS);
+    }
+
+    @Test
+    @Tag("long")
+    void noInvariantBreaksInManyMoreSchedules() {
+        assertPasses(FIRST_SEED + RUNS, 1_500);
+    }
+
+    @Test
+    void aRunRepeatsItself() {
+        ClusterScenario scenario = new ClusterScenario();
+        Options options = new Options(0, false);
+
+        assertThat(scenario.run(FIRST_SEED, options).traceHash())
+                .isEqualTo(scenario.run(FIRST_SEED, options).traceHash());
+    }
+
+    private static void assertPasses(long firstSeed, int runs) {
+        Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2)
+                .run(new ClusterScenario(), firstSeed, runs, new Options(0, false));
+
+        assertThat(summary.failedSeeds()).isEmpty();
+    }
+}

@@ -1,0 +1,157 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.sim.SimRandom;
+import io.daybook.sim.SimWorld;
+import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An idempotent producer that appends to whichever stream has a certain name, one record at a time, through any proxy.
+ * It starts from sequence 0 in each new stream. Requests name the stream by id or only by name, and some are delivered a
+ * second time much later.
+ */
+final class Importer {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration BACKOFF = Duration.ofMillis(500);
+
+    private final SimCluster cluster;
+    private final SimWorld world;
+    private final SimRandom random;
+    private final Catalog catalog;
+    private final String name;
+    private final String producer;
+
+    /** When each sequence was first sent without a certain outcome. Such a request may have reached any stream. */
+    private final SortedMap<Long, Long> undecidedSince = new TreeMap<>();
+
+    private int remaining;
+    private int attempt;
+    private boolean stopped;
+    private @Nullable Throwable lastFailure;
+
+    Importer(SimCluster cluster, Catalog catalog, String name, String producer) {
+        this.cluster = cluster;
+        this.world = cluster.world();
+        this.random = world.random("importer " + producer);
+        this.catalog = catalog;
+        this.name = name;
+        this.producer = producer;
+    }
+
+    /** Appends {@code records} more records. */
+    void append(int records) {
+        boolean idle = isIdle();
+        remaining += records;
+        if (idle) {
+            sendLater(0);
+        }
+    }
+
+    boolean isIdle() {
+        return remaining == 0;
+    }
+
+    /** Sends nothing more and ignores all responses. */
+    void stop() {
+        stopped = true;
+    }
+
+    private void sendLater(long delayNanos) {
+        int current = ++attempt;
+        world.later(delayNanos, () -> {
+            if (current == attempt) {
+                send(anyProxy());
+            }
+        });
+    }
+
+    private ClusterProxy anyProxy() {
+        return cluster.proxies().get(random.below(cluster.proxies().size()));
+    }
+
+    private void send(ClusterProxy proxy) {
+        TrackedStream stream = catalog.find(name);
+        if (stream == null || stopped) {
+            remaining = 0;
+            return;
+        }
+        OwnedStreams service = proxy.streams();
+        sendLater((service == null ? BACKOFF : TIMEOUT).toNanos());
+        if (service == null) {
+            return;
+        }
+        int current = attempt;
+        long sequence = stream.nextSequence(producer);
+        long sentNanos = undecidedSince.getOrDefault(sequence, world.now());
+        boolean firstAttempt = undecidedSince.putIfAbsent(sequence, sentNanos) == null;
+        boolean byId = random.flip();
+        BooleanSupplier certain = byId ? () -> true : catalog.unchanged(name);
+        Target target = new Target(name, byId ? stream.handle().id().value() : 0, "");
+        if (byId && random.below(10) == 0) {
+            world.later(random.magnitude(1_000_000, 60_000_000_000L), () -> duplicate(target, stream, sequence));
+        }
+        request(service, target, stream, sequence).whenComplete((result, failure) -> {
+            if (current != attempt || stopped) {
+                return;
+            }
+            if (result == null || !certain.getAsBoolean()) {
+                retry(failure == null ? null : Futures.cause(failure), certain.getAsBoolean());
+                return;
+            }
+            if (firstAttempt) {
+                undecidedSince.remove(sequence);
+            }
+            stream.add(new Acknowledgement(producer, sequence, result.firstOffset(), sentNanos, world.now()));
+            attempt++;
+            if (--remaining > 0) {
+                sendLater(random.magnitude(1_000_000, 500_000_000));
+            }
+        });
+    }
+
+    private CompletableFuture<AppendResult> request(
+            OwnedStreams service, Target target, TrackedStream stream, long sequence) {
+        return service.append(
+                target,
+                List.of(LogRecord.of(stream.payload(producer, sequence))),
+                AppendOptions.DEFAULT.withProducer(new ProducerSequence(ProducerSequence.idOf(producer), 0, sequence)));
+    }
+
+    /** Delivers a request again. Its sender no longer waits for the response. */
+    private void duplicate(Target target, TrackedStream stream, long sequence) {
+        OwnedStreams service = anyProxy().streams();
+        if (service != null && !stopped) {
+            request(service, target, stream, sequence);
+        }
+    }
+
+    private void retry(@Nullable Throwable failure, boolean streamIsCertain) {
+        lastFailure = failure;
+        if (streamIsCertain
+                && (failure instanceof StreamException.SequenceGap
+                        || failure instanceof StreamException.UnknownProducer)) {
+            Invariant.PRODUCER_KEPT.report(
+                    world, "stream %s forgot producer %s: %s".formatted(name, producer, failure));
+        }
+        sendLater(BACKOFF.toNanos());
+    }
+
+    @Override
+    public String toString() {
+        return "producer %s of stream %s, whose last failure was %s".formatted(producer, name, lastFailure);
+    }
+}

@@ -1,0 +1,39 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.sim.SimWorld;
+
+/** What must hold in a run of the whole stack. docs/testing.md lists the same codes. */
+enum Invariant {
+    /** An acknowledged record is stored once, at its offset, in the stream that the request meant. */
+    RECORD_STORED("H1"),
+    /** A stream, or its oldest records, go only when retention or a command permits it. */
+    DELETION_PERMITTED("H2"),
+    /** A timestamp is close to the true time of its append. */
+    TIMESTAMP_TRUE("H3"),
+    /** A stream remembers its producers. */
+    PRODUCER_KEPT("H4"),
+    /** Once faults end, all records are readable, all streams writable, and drains end. */
+    PROGRESS("H5"),
+    /** Once faults end, every entry is on all bookies of its write set. */
+    COPIES_RESTORED("H6"),
+    /** Once faults end, expired, truncated and deleted data leaves the bookies. */
+    SPACE_FREED("H7"),
+    /** After a restore, no ledger id is issued again, and bookies keep what the metadata lacks. */
+    RESTORE_SAFE("H8");
+
+    private final String code;
+
+    Invariant(String code) {
+        this.code = code;
+    }
+
+    /** Returns the error that reports a violation. */
+    AssertionError violation(String detail) {
+        return new AssertionError(code + " is broken: " + detail);
+    }
+
+    /** Ends the run because of a violation. Unlike an exception, this also works inside a callback. */
+    void report(SimWorld world, String detail) {
+        world.fail("an invariant is broken", violation(detail));
+    }
+}

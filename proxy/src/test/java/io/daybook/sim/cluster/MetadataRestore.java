@@ -1,0 +1,90 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.sim.SimMetadata;
+import io.daybook.sim.SimWorld;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** Backs up the metadata store, restores it later, and checks what the bookies do with the data that it forgot. */
+final class MetadataRestore {
+    private static final Duration OUTAGE = Duration.ofSeconds(6);
+
+    private final SimCluster cluster;
+    private final SimWorld world;
+    private final Catalog catalog;
+    private final SimMetadata.Backup backup;
+    private final long backupNanos;
+    private final SortedMap<String, TrackedStream> streamsInBackup;
+    private final List<Copy> forgottenCopies = new ArrayList<>();
+
+    /** The entries that a bookie had of a ledger that is not in the backup. */
+    private record Copy(ClusterBookie bookie, long ledger, int entries, boolean mustStay) {}
+
+    /** Takes the backup. */
+    MetadataRestore(SimCluster cluster, Catalog catalog) {
+        this.cluster = cluster;
+        this.world = cluster.world();
+        this.catalog = catalog;
+        this.backup = world.metadata().backup();
+        this.backupNanos = world.now();
+        this.streamsInBackup = catalog.streams();
+    }
+
+    /** Returns whether bookies must still have the copies that were moved since the backup. */
+    boolean isRecent() {
+        return world.now() + OUTAGE.toNanos() - backupNanos < SimCluster.ABSENCE_CONFIRMATION.toNanos();
+    }
+
+    /** Stops the store, restores the backup, starts the store again, and rolls the catalog back. */
+    void restore() {
+        world.metadata().outage(true);
+        world.runFor(OUTAGE);
+        SortedMap<Long, LedgerMetadata> forgotten = cluster.ledgers();
+        world.metadata().restore(backup);
+        world.metadata().outage(false);
+        forgotten.keySet().removeAll(cluster.ledgers().keySet());
+        forgotten.forEach(this::noteCopies);
+        for (String name : Catalog.NAMES) {
+            catalog.beginChange(name);
+            catalog.endChange(name, streamsInBackup.get(name));
+        }
+        streamsInBackup.values().forEach(stream -> stream.rollBack(backupNanos));
+    }
+
+    private void noteCopies(long ledger, LedgerMetadata metadata) {
+        for (ClusterBookie bookie : cluster.bookies()) {
+            int entries = bookie.flushedEntries(ledger).length;
+            boolean named = metadata.fragments().stream()
+                    .anyMatch(fragment -> fragment.bookies().contains(bookie.id()));
+            if (entries > 0) {
+                forgottenCopies.add(new Copy(bookie, ledger, entries, named));
+            }
+        }
+    }
+
+    /** Checks that no new ledger has the id of one whose entries a bookie holds. */
+    void checkIds(@Nullable ClusterBookie wiped) {
+        Set<Long> existing = cluster.ledgers().keySet();
+        for (Copy copy : forgottenCopies) {
+            if (copy.bookie() != wiped && existing.contains(copy.ledger())) {
+                throw Invariant.RESTORE_SAFE.violation("the id of ledger %d was issued again".formatted(copy.ledger()));
+            }
+        }
+    }
+
+    /** Checks that garbage collection has left the forgotten ledgers alone. */
+    void checkCopies(@Nullable ClusterBookie wiped) {
+        for (Copy copy : forgottenCopies) {
+            int entries = copy.bookie().flushedEntries(copy.ledger()).length;
+            if (copy.mustStay() && copy.bookie() != wiped && entries < copy.entries()) {
+                throw Invariant.RESTORE_SAFE.violation("bookie %s had %d entries of ledger %d, and has %d now"
+                        .formatted(copy.bookie().id(), copy.entries(), copy.ledger(), entries));
+            }
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Futures;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.sim.SimRandom;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.Codec;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Creates, deletes, renames and truncates streams, one command at a time, and records the outcomes in the
+ * {@link Catalog}. Each method runs the simulation until its command has been acknowledged.
+ */
+final class Operator {
+    /** Long enough that no record expires within a run. */
+    static final Duration LONG_AGE = Duration.ofDays(7);
+
+    static final Duration SHORT_AGE = Duration.ofSeconds(30);
+
+    private static final Duration BACKOFF = Duration.ofSeconds(1);
+    private static final int ATTEMPTS_MAX = 300;
+
+    private final SimWorld world;
+    private final SimRandom random;
+    private final ClusterLayout layout;
+    private final Catalog catalog;
+    private final SimCluster.Client client;
+    private final int recordBytes;
+
+    Operator(SimCluster cluster, Catalog catalog) {
+        this.world = cluster.world();
+        this.random = world.random("operator");
+        this.layout = cluster.layout();
+        this.catalog = catalog;
+        this.client = world.await(cluster.connect(cluster.newNode("operator")));
+        this.recordBytes = (int) random.magnitude(1_000, 16_000);
+    }
+
+    SimCluster.Client client() {
+        return client;
+    }
+
+    /** Creates a stream with a random retention, unless the name is taken. */
+    void create(String name) {
+        if (catalog.find(name) != null) {
+            return;
+        }
+        StreamConfig config = StreamConfig.DEFAULT
+                .withCodec(Codec.NONE)
+                .withRetention(anyRetention())
+                .withSegmentSizeMax(random.flip() ? DataSize.kibibytes(64) : DataSize.gibibytes(1));
+        catalog.beginChange(name);
+        LogStream stream = untilAcknowledged(
+                "create " + name,
+                () -> client.namespace()
+                        .create(name, config)
+                        .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.AlreadyExists
+                                ? client.namespace().open(name)
+                                : CompletableFuture.failedFuture(failure)));
+        catalog.endChange(name, new TrackedStream(stream, config.retention(), recordBytes));
+    }
+
+    private Retention anyRetention() {
+        return switch (random.below(5)) {
+            case 0 -> Retention.of(DataSize.kibibytes(random.between(64, 160)));
+            case 1 -> Retention.of(SHORT_AGE);
+            case 2 -> Retention.of(LONG_AGE);
+            default -> Retention.FOREVER;
+        };
+    }
+
+    /** Deletes the stream of this name, if there is one. A duplicate of the request arrives later. */
+    void delete(String name) {
+        TrackedStream stream = catalog.find(name);
+        if (stream == null) {
+            return;
+        }
+        catalog.beginChange(name);
+        stream.permitDeletion();
+        LogStream handle = handle(name, stream);
+        untilAcknowledged("delete " + name, () -> ignoreMissing(handle.delete()));
+        catalog.endChange(name, null);
+        duplicateLater(handle::delete);
+    }
+
+    /** Renames a stream, if {@code from} is taken and {@code to} is free. */
+    void rename(String from, String to) {
+        TrackedStream stream = catalog.find(from);
+        if (stream == null || catalog.find(to) != null) {
+            return;
+        }
+        catalog.beginChange(from);
+        catalog.beginChange(to);
+        LogStream handle = handle(from, stream);
+        untilAcknowledged("rename " + from, () -> ignoreMissing(handle.rename(to)));
+        catalog.endChange(from, null);
+        catalog.endChange(to, stream);
+    }
+
+    /** Truncates some of the records of a stream. A duplicate of the request arrives later. */
+    void truncate(String name) {
+        TrackedStream stream = catalog.find(name);
+        if (stream == null) {
+            return;
+        }
+        LogStream handle = handle(name, stream);
+        long before = random.between(0, stream.acknowledgedTail());
+        stream.permitTruncation(before);
+        // The outcome does not matter: the truncation is permitted from now on, but not required.
+        handle.truncate(StartPosition.offset(before));
+        duplicateLater(() -> handle.truncate(StartPosition.offset(before)));
+    }
+
+    /** Recovers the open segment of a stream, as {@code ledger recover} does. This fences its writer. */
+    void recoverOpenSegment(String name) {
+        client.namespace()
+                .describe(name)
+                .thenAccept(info -> info.segments().stream()
+                        .filter(segment -> segment.state().equals("OPEN"))
+                        .forEach(segment -> client.ledgers()
+                                .openAndRecover(new LedgerId(segment.ledger()), OpenOptions.DEFAULT)
+                                .thenAccept(LedgerReader::close)));
+    }
+
+    /** Lets the bookies delete what restored metadata lacks, as {@code cluster resume-gc} does. */
+    void resumeGarbageCollection() {
+        RestoreReports reports = new RestoreReports(client.store(), layout);
+        List<Versioned<RestoreReport>> reviewed = world.await(reports.list(client.loop()));
+        if (reviewed != null) {
+            world.await(reports.resumeCollection(reviewed, client.loop()));
+        }
+    }
+
+    /** Addresses a stream by name and id, as a request through a proxy does. */
+    private LogStream handle(String name, TrackedStream stream) {
+        return client.namespace().stream(name, stream.handle().id(), OptionalLong.empty());
+    }
+
+    private void duplicateLater(Supplier<CompletableFuture<?>> request) {
+        if (random.flip()) {
+            world.later(random.magnitude(1_000_000, 30_000_000_000L), request::get);
+        }
+    }
+
+    /** Accepts that an earlier attempt, whose response was lost, has already removed the name. */
+    private static CompletableFuture<Boolean> ignoreMissing(CompletableFuture<?> command) {
+        return command.thenApply(done -> true).exceptionallyCompose(failure -> {
+            Throwable cause = Futures.cause(failure);
+            return cause instanceof StreamException.NotFound || cause instanceof StreamException.Deleted
+                    ? CompletableFuture.completedFuture(false)
+                    : CompletableFuture.failedFuture(failure);
+        });
+    }
+
+    private <T> T untilAcknowledged(String command, Supplier<CompletableFuture<T>> attempt) {
+        for (int attempts = 1; ; attempts++) {
+            try {
+                return world.await(attempt.get());
+            } catch (StreamException.NotFound missing) {
+                throw Invariant.DELETION_PERMITTED.violation("cannot %s: %s".formatted(command, missing));
+            } catch (StreamException.Unavailable failure) {
+                if (attempts == ATTEMPTS_MAX) {
+                    throw Invariant.PROGRESS.violation("cannot %s: %s".formatted(command, failure));
+                }
+                world.runFor(BACKOFF);
+            }
+        }
+    }
+}

@@ -1,0 +1,178 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.Probe;
+import io.daybook.bookie.gc.GcConfig;
+import io.daybook.bookie.repair.RepairConfig;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.LedgerClients;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.LedgerMetadataFormat;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.sim.SimClock;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimRandom;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.writer.WriterConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** Five bookies and two proxies on simulated nodes, with delays short enough for a run to see all housekeeping. */
+final class SimCluster {
+    static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
+
+    /** How long a bookie keeps a ledger that the metadata lacks, or that no longer names the bookie. */
+    static final Duration ABSENCE_CONFIRMATION = Duration.ofSeconds(60);
+
+    private static final int BOOKIES = 5;
+    private static final int PROXIES = 2;
+    private static final Duration CONNECT_BACKOFF = Duration.ofMillis(500);
+
+    private final SimWorld world;
+    private final ClusterLayout layout;
+    private final NamespaceConfig namespaceConfig;
+    private final List<ClusterBookie> bookies = new ArrayList<>();
+    private final List<ClusterProxy> proxies = new ArrayList<>();
+
+    /** The clients of one process. */
+    record Client(MetaStore store, LedgerClient ledgers, Namespace namespace, Loop loop) {}
+
+    /** Initializes the cluster and starts all servers. */
+    SimCluster(SimWorld world) {
+        this.world = world;
+        SimRandom random = world.random("cluster");
+        SimNode installer = world.node("installer");
+        this.layout = world.await(
+                ClusterLayout.init(installer.metaStore(), URI, installer.entropy(), installer.loop("main")));
+        this.namespaceConfig = NamespaceConfig.builder()
+                .recordSegmentsMax(random.flip() ? 4 : StreamNodes.SEGMENTS_MAX)
+                .writer(WriterConfig.DEFAULT
+                        .withReadGrace(Duration.ofSeconds(10))
+                        .withFencedDeleteDelay(Duration.ofSeconds(60)))
+                .build();
+        GcConfig gc = new GcConfig(Duration.ofSeconds(30), ABSENCE_CONFIRMATION);
+        RepairConfig repair = RepairConfig.builder()
+                .lostAfter(Duration.ofSeconds(random.between(0, 40)))
+                .build();
+        for (int i = 1; i <= BOOKIES; i++) {
+            bookies.add(new ClusterBookie(newNode("b" + i), layout, gc, repair));
+        }
+        bookies.forEach(ClusterBookie::start);
+        for (int i = 1; i <= PROXIES; i++) {
+            proxies.add(new ClusterProxy(this, newNode("http://p" + i)));
+        }
+        proxies.forEach(ClusterProxy::start);
+        world.runFor(Duration.ofSeconds(2));
+    }
+
+    /** Creates a node whose clock is right. The simulator's random offsets would make most clocks wrong. */
+    SimNode newNode(String name) {
+        SimNode node = world.node(name);
+        long trueMillis = SimClock.EPOCH_MILLIS + world.now() / 1_000_000;
+        node.clock().step(Duration.ofMillis(trueMillis - node.clock().millis()));
+        return node;
+    }
+
+    SimWorld world() {
+        return world;
+    }
+
+    ClusterLayout layout() {
+        return layout;
+    }
+
+    NamespaceConfig namespaceConfig() {
+        return namespaceConfig;
+    }
+
+    List<ClusterBookie> bookies() {
+        return bookies;
+    }
+
+    ClusterBookie bookie(BookieId id) {
+        return bookies.stream().filter(each -> each.id().equals(id)).findFirst().orElseThrow();
+    }
+
+    List<ClusterProxy> proxies() {
+        return proxies;
+    }
+
+    ClusterProxy proxy(String address) {
+        return proxies.stream()
+                .filter(each -> each.address().equals(address))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns the metadata of all ledgers by id, read directly from the simulated store. */
+    SortedMap<Long, LedgerMetadata> ledgers() {
+        SortedMap<Long, LedgerMetadata> found = new TreeMap<>();
+        collectLedgers("", found);
+        return found;
+    }
+
+    private void collectLedgers(String directory, SortedMap<Long, LedgerMetadata> found) {
+        for (String name : world.metadata().children(layout.root() + directory)) {
+            String path = directory + "/" + name;
+            if (name.startsWith("L") && Character.isDigit(name.charAt(1))) {
+                MetaStore.Node node = Objects.requireNonNull(world.metadata().node(layout.root() + path));
+                found.put(layout.tree().ledgerAt(path), LedgerMetadataFormat.decode(node.data(), node.createdMillis()));
+            } else if (Character.isDigit(name.charAt(0))) {
+                collectLedgers(path, found);
+            }
+        }
+    }
+
+    /** Connects a process on {@code node}, retrying until it succeeds or the node goes down. */
+    CompletableFuture<Client> connect(SimNode node) {
+        CompletableFuture<Client> connected = new CompletableFuture<>();
+        connect(node, connected);
+        return connected;
+    }
+
+    private void connect(SimNode node, CompletableFuture<Client> connected) {
+        Loops loops = node.loops("client", 1);
+        Loop loop = loops.of(0);
+        LedgerClients.open(ClientConfig.DEFAULT, URI, node.metaStore(), node.transport(), loops, node.entropy())
+                .thenCompose(ledgers -> SameClusterStore.open(node.metaStore(), URI, loop)
+                        .thenCompose(store -> openNamespace(node, store, ledgers, loops)
+                                .thenApply(namespace -> new Client(store, ledgers, namespace, loop)))
+                        .whenComplete((client, failure) -> {
+                            if (failure != null) {
+                                ledgers.close();
+                            }
+                        }))
+                .onComplete(
+                        connected::complete,
+                        failure -> loop.schedule(CONNECT_BACKOFF.toNanos(), () -> connect(node, connected)));
+    }
+
+    @SuppressWarnings("deprecation") // only this overload accepts the allocator of the simulation
+    private CompletableFuture<Namespace> openNamespace(
+            SimNode node, MetaStore store, LedgerClient ledgers, Loops loops) {
+        return Namespaces.open(
+                namespaceConfig.withAddress(node.name()),
+                store,
+                ledgers,
+                loops,
+                node.entropy(),
+                node.clock(),
+                Probe.NONE,
+                world.allocator());
+    }
+}

@@ -1,0 +1,178 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.namespace.Namespace;
+import io.daybook.sim.SimClock;
+import io.daybook.sim.SimWorld;
+import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
+import io.daybook.stream.Gap;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamReader;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Reads streams through a client of its own, and compares them with what was acknowledged. */
+final class StreamChecks {
+    private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
+
+    private final SimWorld world;
+    private final Catalog catalog;
+    private final Namespace namespace;
+
+    /** The true time at which the simulation started, in milliseconds since the epoch. */
+    private final long originMillis;
+
+    StreamChecks(SimCluster cluster, Catalog catalog, String node) {
+        this.world = cluster.world();
+        this.catalog = catalog;
+        this.namespace = world.await(cluster.connect(cluster.newNode(node))).namespace();
+        this.originMillis = SimClock.EPOCH_MILLIS;
+    }
+
+    /** Checks the head of every stream in the background. A request that a fault makes fail checks nothing. */
+    void sampleHeads() {
+        catalog.streams()
+                .forEach((name, stream) -> namespace.describe(name).thenAccept(info -> {
+                    String forbidden = info.id().equals(stream.handle().id())
+                            ? stream.whyHeadIsForbidden(info, world.now())
+                            : null;
+                    if (forbidden != null) {
+                        Invariant.DELETION_PERMITTED.report(world, forbidden);
+                    }
+                }));
+    }
+
+    /** Describes the stream that the catalog has under {@code name}, and checks its identity and head. */
+    StreamInfo describe(String name) {
+        TrackedStream stream = Objects.requireNonNull(catalog.find(name));
+        StreamInfo info;
+        try {
+            info = world.await(namespace.describe(name));
+        } catch (StreamException.NotFound missing) {
+            throw Invariant.DELETION_PERMITTED.violation("%s, called %s, is gone".formatted(stream, name));
+        }
+        String forbidden = info.id().equals(stream.handle().id())
+                ? stream.whyHeadIsForbidden(info, world.now())
+                : "%s is no longer called %s".formatted(stream, name);
+        if (forbidden != null) {
+            throw Invariant.DELETION_PERMITTED.violation(forbidden);
+        }
+        return info;
+    }
+
+    /** Finds a stream whose last acknowledged record readers cannot see yet. */
+    @Nullable
+    String invisibleRecord() {
+        for (Map.Entry<String, TrackedStream> each : catalog.streams().entrySet()) {
+            long visible = describe(each.getKey()).tail();
+            if (visible < each.getValue().acknowledgedTail()) {
+                return "%s ends at %d for readers, but offset %d was acknowledged"
+                        .formatted(each.getValue(), visible, each.getValue().acknowledgedTail() - 1);
+            }
+        }
+        return null;
+    }
+
+    /** Finds a stream that keeps more than its retention allows, provided that no record was appended recently. */
+    @Nullable
+    String overdueRetention() {
+        for (Map.Entry<String, TrackedStream> each : catalog.streams().entrySet()) {
+            StreamInfo info = describe(each.getKey());
+            Retention retention = each.getValue().retention();
+            long bytes = info.recordCount() * each.getValue().payload("", 0).length();
+            boolean expired = retention.ageMax().equals(Operator.SHORT_AGE)
+                    && (info.recordCount() > 0
+                            || info.segments().stream().anyMatch(segment -> segment.bytes() > 1_000));
+            boolean tooLarge = retention.sizeMax().bytes() > 0
+                    && bytes > 3 * retention.sizeMax().bytes();
+            if (expired || tooLarge) {
+                return "%s has the head %d, the tail %d and the segments %s in spite of %s"
+                        .formatted(each.getValue(), info.head(), info.tail(), info.segments(), retention);
+            }
+        }
+        return null;
+    }
+
+    /** Returns the ledgers of the segments of all streams. */
+    Set<Long> segmentLedgers() {
+        Set<Long> ledgers = new TreeSet<>();
+        for (String name : catalog.streams().keySet()) {
+            describe(name).segments().forEach(segment -> ledgers.add(segment.ledger()));
+        }
+        return ledgers;
+    }
+
+    /** Reads all streams and checks every acknowledged record that has not been deleted. */
+    void checkRecords() {
+        catalog.streams().forEach((name, stream) -> {
+            SortedMap<Long, ReadRecord> records = readAll(name);
+            checkNoDuplicates(stream, records.values());
+            long head = describe(name).head();
+            stream.acknowledgements().forEach(each -> checkRecord(stream, each, records, head));
+        });
+    }
+
+    private SortedMap<Long, ReadRecord> readAll(String name) {
+        SortedMap<Long, ReadRecord> records = new TreeMap<>();
+        long tail = describe(name).tail();
+        try (StreamReader reader = world.await(
+                namespace.openReader(name, StartPosition.head(), ReaderOptions.skipping(Gap.Reason.TRUNCATED)))) {
+            while (reader.offset() < tail) {
+                long offset = reader.offset();
+                world.await(reader.next(1_000, 1 << 20, READ_TIMEOUT))
+                        .forEach(each -> records.put(each.offset(), each));
+                if (reader.offset() == offset) {
+                    throw Invariant.PROGRESS.violation("offset %d of stream %s cannot be read".formatted(offset, name));
+                }
+            }
+        } catch (StreamException failure) {
+            throw Invariant.RECORD_STORED.violation("stream %s cannot be read: %s".formatted(name, failure));
+        }
+        return records;
+    }
+
+    private static void checkNoDuplicates(TrackedStream stream, Collection<ReadRecord> records) {
+        Set<String> seen = new TreeSet<>();
+        for (ReadRecord record : records) {
+            if (!seen.add(record.text())) {
+                throw Invariant.RECORD_STORED.violation(
+                        "offset %d of %s repeats an earlier record".formatted(record.offset(), stream));
+            }
+        }
+    }
+
+    private void checkRecord(
+            TrackedStream stream, Acknowledgement acknowledged, SortedMap<Long, ReadRecord> records, long head) {
+        String payload = stream.payload(acknowledged.producer(), acknowledged.sequence());
+        ReadRecord record = acknowledged.offset() >= 0
+                ? records.get(acknowledged.offset())
+                : records.values().stream()
+                        .filter(each -> each.text().equals(payload))
+                        .findFirst()
+                        .orElse(null);
+        if (record == null && head > Math.max(0, acknowledged.offset())) {
+            return;
+        }
+        if (record == null || !record.text().equals(payload)) {
+            throw Invariant.RECORD_STORED.violation("%s lacks %s".formatted(stream, acknowledged));
+        }
+        long nanos = (record.timestamp() - originMillis) * 1_000_000;
+        long tolerance = TrackedStream.CLOCK_TOLERANCE.toNanos();
+
+        if (nanos < acknowledged.sentNanos() - tolerance || nanos > acknowledged.receivedNanos() + tolerance) {
+            throw Invariant.TIMESTAMP_TRUE.violation("%s of %s has a timestamp %d s after the start"
+                    .formatted(acknowledged, stream, nanos / 1_000_000_000));
+        }
+    }
+}

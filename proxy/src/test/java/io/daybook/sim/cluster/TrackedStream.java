@@ -1,0 +1,133 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.stream.LogStream;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StreamInfo;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What clients were told about one stream, and what they permitted to be deleted. All times are the true time of the
+ * simulation, which no process can read.
+ */
+final class TrackedStream {
+    /** An upper bound for the bytes that headers and control records add to one record. */
+    private static final int OVERHEAD_BYTES = 400;
+
+    /** The clock error that the product accepts without correction. */
+    static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
+
+    private final LogStream handle;
+    private final Retention retention;
+    private final int recordBytes;
+    private final SortedMap<String, List<Acknowledgement>> acknowledged = new TreeMap<>();
+    private long truncatedBefore;
+    private boolean deletionRequested;
+
+    /**
+     * The response to one append.
+     *
+     * @param offset -1 for a duplicate whose offset the stream no longer knows
+     * @param sentNanos when the first request was sent that can have stored the record
+     */
+    record Acknowledgement(String producer, long sequence, long offset, long sentNanos, long receivedNanos) {}
+
+    TrackedStream(LogStream handle, Retention retention, int recordBytes) {
+        this.handle = handle;
+        this.retention = retention;
+        this.recordBytes = recordBytes;
+    }
+
+    LogStream handle() {
+        return handle;
+    }
+
+    Retention retention() {
+        return retention;
+    }
+
+    /** Returns the content of a record. It depends only on the arguments, like a line of an imported file. */
+    String payload(String producer, long sequence) {
+        return producer + " " + sequence + " " + "x".repeat(recordBytes);
+    }
+
+    long nextSequence(String producer) {
+        return acknowledged.getOrDefault(producer, List.of()).size();
+    }
+
+    void add(Acknowledgement acknowledgement) {
+        acknowledged
+                .computeIfAbsent(acknowledgement.producer(), first -> new ArrayList<>())
+                .add(acknowledgement);
+    }
+
+    List<Acknowledgement> acknowledgements() {
+        return acknowledged.values().stream().flatMap(List::stream).toList();
+    }
+
+    /** Returns the offset after the last acknowledged record. */
+    long acknowledgedTail() {
+        return acknowledgements().stream()
+                        .mapToLong(Acknowledgement::offset)
+                        .max()
+                        .orElse(-1)
+                + 1;
+    }
+
+    /** Forgets the acknowledgements that a backup from {@code nanos} cannot contain. */
+    void rollBack(long nanos) {
+        acknowledged.values().forEach(list -> list.removeIf(each -> each.receivedNanos() >= nanos));
+    }
+
+    void permitTruncation(long before) {
+        truncatedBefore = Math.max(truncatedBefore, before);
+    }
+
+    void permitDeletion() {
+        deletionRequested = true;
+    }
+
+    boolean isDeletionRequested() {
+        return deletionRequested;
+    }
+
+    /** Returns whether no ledger with records of this stream may have been deleted. */
+    boolean isComplete() {
+        return !deletionRequested && truncatedBefore == 0 && !retention.limited();
+    }
+
+    /** Returns why the stream must not have the head in {@code info} at this time, or null if it may. */
+    @Nullable
+    String whyHeadIsForbidden(StreamInfo info, long nowNanos) {
+        if (info.head() <= truncatedBefore || sizePermits(info) || agePermits(info.head(), nowNanos)) {
+            return null;
+        }
+        return "stream %s has the head %d and the tail %d, but its retention is %s and it was truncated before %d"
+                .formatted(handle.id(), info.head(), info.tail(), retention, truncatedBefore);
+    }
+
+    private boolean sizePermits(StreamInfo info) {
+        long limit = retention.sizeMax().bytes();
+        long kept = Math.max(info.tail(), acknowledgedTail()) - info.head();
+        // Each segment also has control records, and the reported tail may lag by one record.
+        long upperBound = (kept + 1 + info.segments().size()) * OVERHEAD_BYTES + (kept + 1) * recordBytes;
+        return limit > 0 && upperBound >= limit;
+    }
+
+    private boolean agePermits(long head, long nowNanos) {
+        long cutoff = nowNanos - retention.ageMax().minus(CLOCK_TOLERANCE).toNanos();
+        return !retention.ageMax().isZero()
+                && acknowledgements().stream()
+                        .filter(each -> each.offset() >= truncatedBefore && each.offset() < head)
+                        .allMatch(each -> each.sentNanos() <= cutoff);
+    }
+
+    @Override
+    public String toString() {
+        return "stream " + handle.id();
+    }
+}
