@@ -141,6 +141,12 @@ final class Importer {
 
     private void retry(@Nullable Throwable failure, boolean streamIsCertain) {
         lastFailure = failure;
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            // An internal error ends only its writer, so the simulator would not see it.
+            if (String.valueOf(cause.getMessage()).contains("internal error")) {
+                world.fail("a writer met an internal error", cause);
+            }
+        }
         if (streamIsCertain
                 && (failure instanceof StreamException.SequenceGap
                         || failure instanceof StreamException.UnknownProducer)) {
