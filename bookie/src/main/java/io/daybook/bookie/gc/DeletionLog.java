@@ -1,10 +1,9 @@
 package io.daybook.bookie.gc;
 
+import io.daybook.base.audit.Deletions;
 import io.daybook.ledger.metadata.LedgerRanges;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Logs the ledgers that garbage collection deletes for one reason: the first few of a round one by one, the others in
@@ -13,7 +12,6 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: belongs to one loop.
  */
 final class DeletionLog {
-    private static final Logger LOG = LoggerFactory.getLogger(DeletionLog.class);
     private static final int SINGLE_LINES_PER_ROUND = 10;
     private static final int BATCH_SIZE = 400;
 
@@ -39,7 +37,7 @@ final class DeletionLog {
 
     private void logBatch() {
         if (!batch.isEmpty()) {
-            LOG.info(
+            Deletions.LOG.info(
                     "deleted the entries of ledgers because {}: ledgers={}",
                     reason,
                     LedgerRanges.of(batch).text());

@@ -1,5 +1,6 @@
 package io.daybook.bookie.gc;
 
+import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -206,7 +207,7 @@ public final class MovedCopies {
                 ledger.value(),
                 status -> loop.execute(() -> {
                     if (status == Status.OK) {
-                        LOG.info(
+                        Deletions.LOG.info(
                                 "deleted the entries of a ledger because its copies are on other bookies now: ledger={}",
                                 ledger);
                     }

@@ -1,4 +1,4 @@
-/** Who was refused what, by whichever server: {@link io.daybook.base.audit.AuditLog}. Who may do what is decided elsewhere. */
+/** The logs of denied requests ({@code AuditLog}) and of deleted data ({@code Deletions}). */
 @NullMarked
 package io.daybook.base.audit;
 

@@ -1,6 +1,7 @@
 package io.daybook.namespace.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
@@ -29,8 +30,6 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Creates, finds, renames, configures and deletes streams. A name and the metadata of its stream change in one
@@ -43,7 +42,6 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: belongs to one loop.
  */
 public final class StreamDirectory {
-    private static final Logger LOG = LoggerFactory.getLogger(StreamDirectory.class);
 
     private final MetaStore store;
     private final NamespaceLayout layout;
@@ -126,7 +124,7 @@ public final class StreamDirectory {
                                             : markDeleted(name, found);
                                 }))
                 .thenApply(deleted -> {
-                    LOG.info("deleted a stream on request: stream={} id={}", name, id);
+                    Deletions.LOG.info("deleted a stream on request: stream={} id={}", name, id);
                     return deleted;
                 });
     }

@@ -1,6 +1,7 @@
 package io.daybook.namespace.retention;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -249,7 +250,7 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(done -> delete(cursors))
                 .thenCompose(done -> deleteWithPages(layout.stream(stream)))
                 .thenCompose(done -> delete(layout.trash(stream)))
-                .thenRun(() -> LOG.info(
+                .thenRun(() -> Deletions.LOG.info(
                         "purged the metadata and cursors of a deleted stream from the trash stream={}", stream));
     }
 

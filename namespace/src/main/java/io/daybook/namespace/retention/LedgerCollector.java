@@ -1,5 +1,6 @@
 package io.daybook.namespace.retention;
 
+import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -173,7 +174,7 @@ final class LedgerCollector {
                         ledger -> loop.adopt(SegmentLedgers.delete(ledgers, stream.id(), ledger, options))
                                 .thenRun(() -> {
                                     deleted.add(ledger);
-                                    LOG.info(
+                                    Deletions.LOG.info(
                                             "deleted a ledger of stream {}: {} ledger={} stream={}",
                                             stream.name(),
                                             reason,

@@ -1,5 +1,6 @@
 package io.daybook.namespace.retention;
 
+import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -104,7 +105,7 @@ public final class OrphanAudit {
                 return loop.completed(null);
             }
             return loop.adopt(ledgers.delete(ledger, options))
-                    .thenRun(() -> LOG.info(
+                    .thenRun(() -> Deletions.LOG.info(
                             "deleted an empty ledger: it is an orphan that no stream references ledger={}", ledger));
         });
     }

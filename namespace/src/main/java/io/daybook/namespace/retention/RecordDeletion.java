@@ -1,5 +1,6 @@
 package io.daybook.namespace.retention;
 
+import io.daybook.base.audit.Deletions;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -97,7 +98,7 @@ public final class RecordDeletion {
                 .thenCompose(before -> records.change(
                                 UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
                         .thenCompose(after -> {
-                            LOG.info(
+                            Deletions.LOG.info(
                                     "gave up the records of {} of stream {}: force-close command stream={}",
                                     after.segment(seq),
                                     after.name(),
@@ -119,7 +120,7 @@ public final class RecordDeletion {
                 .thenAccept(LedgerReader::close);
         return Async.withTimeout(loop, FENCE_TIMEOUT, "fencing ledger " + segment.ledger(), recovered)
                 .recoverWith(Exception.class, failure -> {
-                    LOG.info(
+                    Deletions.LOG.info(
                             "{} was given up without being recovered: {} stream={}",
                             segment,
                             failure.getMessage(),
@@ -130,7 +131,7 @@ public final class RecordDeletion {
 
     static void logTruncation(StreamMetadata before, StreamMetadata after, String reason) {
         if (after.head() > before.head()) {
-            LOG.info(
+            Deletions.LOG.info(
                     "deleted offsets {} to {} of stream {}: {} stream={}",
                     before.head(),
                     after.head() - 1,
