@@ -125,6 +125,16 @@ final class RetentionTest {
     }
 
     @Test
+    void aBurstOfAppendsIsNotMergedIntoABatchThatExceedsTheLimit() {
+        world.janitor();
+        StreamWriter writer = create(PLAIN.withRetention(Retention.of(LIMIT)));
+
+        LongStream.range(0, 135).forEach(i -> writer.append(LogRecord.of(new byte[RECORD_BYTES])));
+
+        assertLimitIsKeptAndFreed(135);
+    }
+
+    @Test
     void aReaderContinuesInTheMiddleOfARewrittenSegment() {
         world.config = world.config.withReader(
                 ReaderConfig.DEFAULT.toBuilder().readAheadEntries(4).build());

@@ -25,6 +25,9 @@ final class BatchQueue {
     private final boolean ownTxids;
     private final int targetBytes;
 
+    /** Retention cannot split a batch, so appends are not merged beyond what a size limit allows for a segment. */
+    private final long mergedBytesMax;
+
     private @Nullable PendingBatch open; // being filled
     private @Nullable ArrayDeque<PendingBatch> full; // older than the open one; null until there is any
     private @Nullable PendingBatch newest; // with the highest offsets, sent or not
@@ -37,6 +40,8 @@ final class BatchQueue {
         this.ownTxids = env.config().txidMode() == TxidMode.APPLICATION;
         this.targetBytes = (int)
                 Math.min(Integer.MAX_VALUE, env.settings().targetBatchSize().bytes());
+        this.mergedBytesMax =
+                RollLimits.of(env.config(), env.settings().readGrace()).recordBytes();
         this.fence = fence;
     }
 
@@ -57,7 +62,8 @@ final class BatchQueue {
     /** Puts the records of {@code request} into a batch, with offsets from {@code offset} on; true if that is a new one. */
     boolean add(AppendRequest request, long offset) {
         long next = Math.max(fence, request.options.fence());
-        if (open != null && (next > fence || !open.takes(request, env.batchBytesMax()))) {
+        if (open != null
+                && (next > fence || !open.takes(request, (int) Math.min(env.batchBytesMax(), mergedBytesMax)))) {
             shelve();
         }
         fence = next;
