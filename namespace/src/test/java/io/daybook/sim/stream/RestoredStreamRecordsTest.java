@@ -56,7 +56,8 @@ final class RestoredStreamRecordsTest {
         }
         byte[] restored = metadata.node(path).data();
         world.world.runFor(Duration.ofSeconds(10));
-        catchThrowable(() -> world.await(writer.close()));
+        // Whether closing succeeds does not matter, only that it leaves the restored metadata alone.
+        world.await(writer.close().exceptionally(failure -> null));
 
         assertThat(metadata.node(path).data()).isEqualTo(restored);
     }
