@@ -28,7 +28,8 @@ final class UnsupportedDefaultsTest {
             "ProxyNamespace.find",
             "ProxyNamespace.processes",
             "ProxyNamespace.stream",
-            "ProxyNamespace.createAtVersion");
+            "ProxyNamespace.createAtVersion",
+            "ProxyStream.truncationOffset");
 
     @Test
     void ourImplementationsOverrideEveryMethodThatDefaultsToUnsupported() throws NoSuchMethodException {

@@ -189,12 +189,12 @@ public final class Janitor implements AutoCloseable {
                         this::isOpen,
                         bucket -> children(layout.streams() + "/" + bucket)
                                 .thenAccept(ids::addAll)
-                                .recover(MetaException.class, failure -> {
+                                .recoverWith(MetaException.class, failure -> {
                                     LOG.warn(
                                             "cannot list the streams in bucket {}, retrying in the next round: {}",
                                             bucket,
                                             failure.getMessage());
-                                    return null;
+                                    return loop.completed(null);
                                 })))
                 .thenApply(done -> ids);
     }

@@ -167,12 +167,12 @@ public final class RecordDeletion {
     }
 
     private Promise<Void> enqueue(StreamId stream) {
-        return queue.add(stream).recover(MetaException.class, failure -> {
+        return queue.add(stream).recoverWith(MetaException.class, failure -> {
             LOG.warn(
                     "cannot queue a truncated stream; the janitor's next round frees its space: {} stream={}",
                     failure.getMessage(),
                     stream);
-            return null;
+            return loop.completed(null);
         });
     }
 

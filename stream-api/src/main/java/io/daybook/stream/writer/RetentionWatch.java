@@ -71,7 +71,7 @@ final class RetentionWatch {
                 .read(env.deadline(READ_TIMEOUT))
                 .thenAccept(this::apply)
                 // The owner lease reports a stream that is deleted or cannot be read.
-                .recover(StreamException.class, failure -> null);
+                .recoverWith(StreamException.class, failure -> env.loop().completed(null));
     }
 
     private void apply(StreamMetadata stream) {
