@@ -264,7 +264,9 @@ class StreamCommandsTest {
                         .text())
                 .contains("LOST");
         run("read", "broken").refused(ExitCode.FAILED, "lost");
-        feed("3\n", "append", "broken").fine(1);
+        assertThat(feed("3\n", "append", "broken").fine(2).err())
+                .contains(
+                        "stream broken forgets its producers, because segment %s is lost".formatted(segment.group(1)));
         assertThat(run("read", "broken", "--from", "2").fine(0).lines()).containsExactly("3");
     }
 }

@@ -112,10 +112,10 @@ final class SegmentRecovery {
                             () -> tailAfter(last))
                     .recover(Exception.class, failure -> {
                         LOG.warn(
-                                "stream {} continues without its producers, because the state before the lost {} cannot be read: {}",
+                                "stream {} forgets its producers, because segment {} is lost; a retried append may be stored twice",
                                 record.name(),
-                                last,
-                                failure.toString());
+                                last.seq());
+                        LOG.debug("cannot read the producers of stream {}", record.name(), failure);
                         return recordedTail(new ProducerTable(clock));
                     });
         }
