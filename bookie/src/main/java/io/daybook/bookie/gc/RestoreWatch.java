@@ -1,5 +1,6 @@
 package io.daybook.bookie.gc;
 
+import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
@@ -315,7 +316,7 @@ public final class RestoreWatch {
                 throw new IllegalStateException("cannot delete the entries of ledger %d: %s".formatted(id, status));
             }
             guard.forget(id);
-            LOG.info("deleted the entries of a ledger because its id belongs to a newer ledger: ledger={}", id);
+            Deletions.LOG.info("deleted the entries of a ledger because its id belongs to a newer ledger: ledger={}", id);
         });
     }
 }
