@@ -316,7 +316,8 @@ public final class RestoreWatch {
                 throw new IllegalStateException("cannot delete the entries of ledger %d: %s".formatted(id, status));
             }
             guard.forget(id);
-            Deletions.LOG.info("deleted the entries of a ledger because its id belongs to a newer ledger: ledger={}", id);
+            Deletions.LOG.info(
+                    "deleted the entries of a ledger because its id belongs to a newer ledger: ledger={}", id);
         });
     }
 }

@@ -65,9 +65,10 @@ final class FirstRequests {
         if (failure != null) {
             LOG.warn("metadata could not be asked, requests that need it are refused ledger={}", ledger.id(), failure);
         }
+        boolean known = ledger.hasKey();
         boolean reused = facts != null && ledger.compare(facts.creationToken());
         for (Request request : asked) {
-            Status verdict = failure != null ? Status.IO_ERROR : request.judge(facts);
+            Status verdict = failure != null ? Status.IO_ERROR : request.verdict(facts, known);
             if (reused) {
                 request.go.run();
             } else if (verdict == Status.OK && facts != null) {
@@ -92,7 +93,8 @@ final class FirstRequests {
             Runnable go,
             StatusAnswer refused) {
 
-        Status judge(LedgerLookup.@Nullable Facts facts) {
+        /** Decides the request. {@code known} is whether this bookie had a key for the ledger before the lookup. */
+        Status verdict(LedgerLookup.@Nullable Facts facts, boolean known) {
             if (facts == null) {
                 return add ? Status.FENCED : Status.NO_SUCH_LEDGER; // as for a deleted ledger (R65)
             }
@@ -100,7 +102,8 @@ final class FirstRequests {
                 return Status.UNAUTHORIZED;
             }
             if (normalAdd && !facts.open()) {
-                return Status.FENCED;
+                // A slow bookie may receive its copies after the writer has closed the ledger. Its own fence decides.
+                return known ? Status.OK : Status.FENCED;
             }
             if (normalAdd && !facts.here()) {
                 return Status.UNKNOWN_STATE; // its writer, if there is one, replaces us

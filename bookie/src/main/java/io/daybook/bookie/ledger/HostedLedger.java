@@ -113,6 +113,10 @@ public final class HostedLedger {
 
     // ---- key
 
+    boolean hasKey() {
+        return key != null;
+    }
+
     /** Whether a connection may add or fence without a lookup in metadata. */
     boolean admits(@Nullable Object connection, boolean normalAdd) {
         LedgerGuard guard = services.guard();
