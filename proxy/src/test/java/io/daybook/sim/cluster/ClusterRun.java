@@ -118,7 +118,7 @@ final class ClusterRun {
 
     private void command(String name) {
         String other = anyName();
-        int kind = random.below(6);
+        int kind = random.below(7);
         if (!world.happens("command")) {
             return;
         }
@@ -131,6 +131,7 @@ final class ClusterRun {
             }
             case 3 -> operator.rename(name, other);
             case 4 -> operator.truncate(name);
+            case 5 -> operator.limitRetention(name);
             default -> operator.recoverOpenSegment(name);
         }
     }

@@ -49,7 +49,7 @@ final class Operator {
         this.layout = cluster.layout();
         this.catalog = catalog;
         this.client = world.await(cluster.connect(cluster.newNode("operator")));
-        this.recordBytes = (int) random.magnitude(1_000, 16_000);
+        this.recordBytes = (int) random.magnitude(1_000, 40_000);
     }
 
     SimCluster.Client client() {
@@ -127,6 +127,18 @@ final class Operator {
         duplicateLater(() -> handle.truncate(StartPosition.offset(before)));
     }
 
+    /** Gives a stream without a retention limit one. Its segments may then be much larger than the limit. */
+    void limitRetention(String name) {
+        TrackedStream stream = catalog.find(name);
+        if (stream == null || stream.retention().limited()) {
+            return;
+        }
+        Retention next = random.below(3) == 0 ? Retention.of(SHORT_AGE) : Retention.of(DataSize.kibibytes(64));
+        stream.limit(next);
+        untilAcknowledged(
+                "configure " + name, () -> handle(name, stream).configure(config -> config.withRetention(next)));
+    }
+
     /** Recovers the open segment of a stream, as {@code ledger recover} does. This fences its writer. */
     void recoverOpenSegment(String name) {
         client.namespace()
@@ -152,9 +164,9 @@ final class Operator {
         return client.namespace().stream(name, stream.handle().id(), OptionalLong.empty());
     }
 
-    private void duplicateLater(Supplier<CompletableFuture<?>> request) {
+    private void duplicateLater(Runnable request) {
         if (random.flip()) {
-            world.later(random.magnitude(1_000_000, 30_000_000_000L), request::get);
+            world.later(random.magnitude(1_000_000, 30_000_000_000L), request);
         }
     }
 

@@ -94,8 +94,8 @@ final class StreamChecks {
             boolean expired = retention.ageMax().equals(Operator.SHORT_AGE)
                     && (info.recordCount() > 0
                             || info.segments().stream().anyMatch(segment -> segment.bytes() > 1_000));
-            boolean tooLarge = retention.sizeMax().bytes() > 0
-                    && bytes > 3 * retention.sizeMax().bytes();
+            long limit = retention.sizeMax().bytes();
+            boolean tooLarge = limit > 0 && bytes >= Math.max(2 * limit, limit + (512 << 10));
             if (expired || tooLarge) {
                 return "%s has the head %d, the tail %d and the segments %s in spite of %s"
                         .formatted(each.getValue(), info.head(), info.tail(), info.segments(), retention);

@@ -22,7 +22,7 @@ final class TrackedStream {
     static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
     private final LogStream handle;
-    private final Retention retention;
+    private Retention retention;
     private final int recordBytes;
     private final SortedMap<String, List<Acknowledgement>> acknowledged = new TreeMap<>();
     private long truncatedBefore;
@@ -81,6 +81,11 @@ final class TrackedStream {
     /** Forgets the acknowledgements that a backup from {@code nanos} cannot contain. */
     void rollBack(long nanos) {
         acknowledged.values().forEach(list -> list.removeIf(each -> each.receivedNanos() >= nanos));
+    }
+
+    /** Notes that a stream without a limit is about to get one. */
+    void limit(Retention next) {
+        retention = next;
     }
 
     void permitTruncation(long before) {
