@@ -113,7 +113,9 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         this.members = new MemberWatch(loop, protocol, home::membership, new MemberEvents());
         this.closed = ClientPromise.of(loop);
         this.ended = ClientPromise.of(loop);
-        this.rollAdvised = new Promise<>(loop);
+        this.rollAdvised = ClientPromise.of(loop);
+        ended.thenRun(() -> rollAdvised.completeExceptionally(new LedgerException.HandleClosed(
+                Outcome.NOT_APPLIED, "the writer of ledger %s has ended".formatted(ledger))));
         this.handOver = new HandOver<>(loop);
         isolated.onFailure(this::onBroken);
     }
