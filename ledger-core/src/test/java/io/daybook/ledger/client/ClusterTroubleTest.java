@@ -51,6 +51,7 @@ final class ClusterTroubleTest {
         }
 
         cluster.fill(writer, 5);
+        cluster.world.runUntilIdle(); // the third copy may arrive after the acknowledgement
         for (String bookie : List.of("b1", "b2", "b3")) {
             assertThat(cluster.bookies.fake(bookie).ledger(writer.ledger().value()).entries)
                     .containsKey(19L);
