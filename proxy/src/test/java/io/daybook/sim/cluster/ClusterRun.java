@@ -171,13 +171,23 @@ final class ClusterRun {
     }
 
     private void checkSpace() {
-        await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
+        await(Invariant.SPACE_FREED, () -> storage.garbage(neededLedgers()));
         streams.checkRecords();
         if (random.below(4) == 0) {
             Catalog.NAMES.forEach(operator::delete);
-            await(Invariant.SPACE_FREED, () -> storage.garbage(Set.of()));
-            await(Invariant.SPACE_FREED, () -> storage.entryLogsLargerThan(EMPTY_BOOKIE_BYTES_MAX));
+            await(Invariant.SPACE_FREED, () -> storage.garbage(neededLedgers()));
+            if (restored == null) {
+                await(Invariant.SPACE_FREED, () -> storage.entryLogsLargerThan(EMPTY_BOOKIE_BYTES_MAX));
+            }
         }
+    }
+
+    private Set<Long> neededLedgers() {
+        Set<Long> needed = streams.segmentLedgers();
+        if (restored != null) {
+            needed.addAll(restored.possibleOrphans());
+        }
+        return needed;
     }
 
     private @Nullable String busyImporter() {

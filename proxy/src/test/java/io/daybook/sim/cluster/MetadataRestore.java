@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Backs up the metadata store, restores it later, and checks what the bookies do with the data that it forgot. */
@@ -20,6 +21,7 @@ final class MetadataRestore {
     private final SimMetadata.Backup backup;
     private final long backupNanos;
     private final SortedMap<String, TrackedStream> streamsInBackup;
+    private final Set<Long> openInBackup = new TreeSet<>();
     private final List<Copy> forgottenCopies = new ArrayList<>();
 
     /** The entries that a bookie had of a ledger that is not in the backup. */
@@ -33,6 +35,19 @@ final class MetadataRestore {
         this.backup = world.metadata().backup();
         this.backupNanos = world.now();
         this.streamsInBackup = catalog.streams();
+        cluster.ledgers().forEach((ledger, metadata) -> {
+            if (!metadata.closed()) {
+                openInBackup.add(ledger);
+            }
+        });
+    }
+
+    /**
+     * Returns the ledgers that the backup may have without their stream listing them yet. The janitor keeps those that
+     * got entries afterwards, and leaves the decision to an operator.
+     */
+    Set<Long> possibleOrphans() {
+        return openInBackup;
     }
 
     /** Returns whether bookies must still have the copies that were moved since the backup. */
