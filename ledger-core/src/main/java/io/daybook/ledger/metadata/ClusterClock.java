@@ -42,6 +42,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     private static final long TOLERANCE_MILLIS = TOLERANCE.toMillis();
     private static final String VOTER_PREFIX = "bookie-";
     private static final int VOTERS_MAX = 9;
+    private static final int SAMPLES_MAX = 3;
 
     /**
      * The result of a check. All times are as of {@code nanos}.
@@ -74,6 +75,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
 
     private volatile @Nullable Estimate estimate;
     private volatile @Nullable Estimate stale;
+    private volatile MetaStore.@Nullable Watch sessionWatch;
     private boolean skewed;
 
     private ClusterClock(
@@ -109,6 +111,8 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     /** Starts the clock of a bookie, which also publishes its time as a vote. {@code root} is as in {@link #create}. */
     public static ClusterClock startVoter(MetaStore store, String root, BookieId bookie, Loop loop, Metrics metrics) {
         ClusterClock clock = new ClusterClock(store, root, "bookie", bookie, loop.clock(), loop, metrics);
+        // The vote is an ephemeral node, so a new session needs a new one.
+        clock.sessionWatch = store.watchSession(state -> clock.checks.trigger(), loop);
         clock.checks.start(Duration.ZERO);
         return clock;
     }
@@ -194,6 +198,10 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     /** Stops checking. The clock can still be read. */
     @Override
     public void close() {
+        MetaStore.Watch watch = sessionWatch;
+        if (watch != null) {
+            watch.close();
+        }
         checks.close();
         checks.stopped().thenRun(() -> skewSeconds.set(0));
     }
@@ -240,6 +248,19 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     // ---- reading the other clocks
 
     private Promise<Sample> sample() {
+        return sample(SAMPLES_MAX);
+    }
+
+    /** Repeats a sample whose request was slow, because its duration would become an error of the estimate. */
+    private Promise<Sample> sample(int samplesLeft) {
+        return sampleOnce()
+                .thenCompose(sample ->
+                        samplesLeft > 1 && sample.storeMillisMax() - sample.storeMillisMin() > TOLERANCE_MILLIS
+                                ? sample(samplesLeft - 1)
+                                : loop.completed(sample));
+    }
+
+    private Promise<Sample> sampleOnce() {
         long sentNanos = local.nanos();
         return createNode()
                 .recoverWith(

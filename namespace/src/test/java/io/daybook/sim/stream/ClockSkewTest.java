@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
@@ -253,5 +255,33 @@ final class ClockSkewTest {
         run(Duration.ofMinutes(2));
 
         assertThat(bookieMetrics.series().get(0).value()).isZero();
+    }
+
+    @Test
+    void aBookieVotesAgainAsSoonAsItHasANewSession() {
+        startBookie("b1");
+        step("writer", FAR.negated());
+        world.world.metadata().expireSession("b1");
+        run(Duration.ofSeconds(15));
+
+        assertThat(produce(createStream("writer"), 0).timestamp()).isGreaterThan(trueMillis() - 5_000);
+    }
+
+    @Test
+    void aSlowCheckDoesNotDelayTimestamps() {
+        step("writer", FAR);
+        SimNode node = world.world.node("writer");
+        Loop loop = node.loop("clock");
+        String directory = world.layout().root() + "/clocks";
+        world.await(node.metaStore().ensure(directory, loop));
+        ClusterClock clock = ClusterClock.create(
+                node.metaStore(), world.layout().root(), "writer", node.clock(), loop, new Metrics());
+
+        Promise<Void> ready = Async.on(loop, clock::ready);
+        world.world.runUntil(() -> !world.world.metadata().children(directory).isEmpty(), Duration.ofSeconds(1));
+        node.pause(Duration.ofSeconds(6));
+        world.await(ready);
+
+        assertThat(clock.millis()).isGreaterThan(trueMillis() - 2_000);
     }
 }
