@@ -4,16 +4,19 @@ import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
+import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
@@ -127,6 +130,18 @@ final class Connection implements AutoCloseable {
     /** Where the cluster's metadata is. */
     ClusterLayout layout() {
         return ClusterLayout.open(cluster.store(), cluster.uri(), loop()).join();
+    }
+
+    /** Returns the local clock, checked once against the cluster. If that fails, warns and returns it unchecked. */
+    CheckedClock checkedClock() {
+        ClusterLayout layout = layout();
+        return ClusterClock.checkOnce(store(), layout, loop())
+                .recover(MetaException.class, failure -> {
+                    System.err.println("warning: cannot check the clock of this machine: " + failure.getMessage());
+                    return ClusterClock.create(
+                            store(), layout.ownRoot(), "once", loop().clock(), loop(), new Metrics());
+                })
+                .join();
     }
 
     /** What an audit needs; the caller closes it before this connection. */

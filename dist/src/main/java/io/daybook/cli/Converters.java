@@ -32,6 +32,8 @@ final class Converters {
         program.registerConverter(LedgerId.class, sentences(Converters::ledger));
         program.registerConverter(DigestType.class, sentences(Converters::digest));
         program.registerConverter(StartPosition.class, sentences(Converters::position));
+        program.registerConverter(
+                ReadPosition.class, sentences(word -> new ReadPosition(position(word), word.startsWith("-"))));
     }
 
     private static <T> ITypeConverter<T> sentences(ITypeConverter<T> parse) {

@@ -12,6 +12,10 @@ final class DryRunOptions {
     @SuppressWarnings("unused")
     private boolean yes;
 
+    boolean dryRun() {
+        return dryRun;
+    }
+
     /** True if the command shall do {@code what}; a dry run says it and answers false. */
     boolean proceed(String what) {
         if (dryRun) {

@@ -140,6 +140,7 @@ final class StreamCommand extends Group {
 
         @Override
         final int run(Connection connection) throws Exception {
+            prepare(connection);
             try (Namespace opened = connection.namespace(namespace.root, namespace.name)) {
                 return run(opened);
             }
@@ -148,6 +149,13 @@ final class StreamCommand extends Group {
         @Override
         void check() {
             namespace.check();
+        }
+
+        /** Runs before {@link #run(Namespace)}, unless the command goes through a proxy. */
+        void prepare(Connection connection) {}
+
+        final boolean throughProxy() {
+            return proxy != null;
         }
 
         abstract int run(Namespace namespace) throws Exception;

@@ -30,7 +30,7 @@ final class StreamRead extends StreamPrinter {
             paramLabel = "POSITION",
             defaultValue = "head",
             description = Converters.POSITIONS + " (default head)")
-    private StartPosition from = StartPosition.head();
+    private ReadPosition from = new ReadPosition(StartPosition.head(), false);
 
     @Option(names = "--count", paramLabel = "N", description = "stop after so many records")
     private @Nullable Long count;
@@ -50,9 +50,14 @@ final class StreamRead extends StreamPrinter {
     }
 
     @Override
+    void prepare(Connection connection) {
+        from = from.corrected(connection);
+    }
+
+    @Override
     int run(Namespace namespace) {
         if (follow) {
-            return follow(namespace, from);
+            return follow(namespace, from.start());
         }
         LogStream stream = namespace.open(name()).join();
         long tail;
@@ -83,7 +88,7 @@ final class StreamRead extends StreamPrinter {
     /** Returns false if no record arrived in time and {@code keepWaiting} is false. */
     private boolean printUpTo(LogStream stream, long tail, boolean keepWaiting) {
         Results out = new Results(System.out);
-        try (StreamReader reader = stream.openReader(from).join()) {
+        try (StreamReader reader = stream.openReader(from.start()).join()) {
             long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;
             while (reader.offset() < end) {
                 int most = (int) Math.min(10_000, end - reader.offset());

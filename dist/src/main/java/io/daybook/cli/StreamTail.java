@@ -17,10 +17,15 @@ final class StreamTail extends StreamPrinter {
             paramLabel = "POSITION",
             defaultValue = "tail",
             description = Converters.POSITIONS + " (default tail)")
-    private StartPosition from = StartPosition.tail();
+    private ReadPosition from = new ReadPosition(StartPosition.tail(), false);
+
+    @Override
+    void prepare(Connection connection) {
+        from = from.corrected(connection);
+    }
 
     @Override
     int run(Namespace namespace) {
-        return follow(namespace, from);
+        return follow(namespace, from.start());
     }
 }

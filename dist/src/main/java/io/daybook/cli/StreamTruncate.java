@@ -1,9 +1,13 @@
 package io.daybook.cli;
 
+import io.daybook.base.time.SystemClock;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamInfo;
+import java.util.OptionalLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,11 +32,27 @@ final class StreamTruncate extends StreamCommand.OnStream {
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
         StreamInfo now = stream.describe().join();
+        if (confirm.dryRun()) {
+            checkPosition(stream, before, throughProxy(), SystemClock.INSTANCE.millis());
+        }
         if (confirm.proceed("delete records of stream %s, which has offsets %d to %d, before %s"
                 .formatted(name(), now.head(), now.tail(), Converters.text(before)))) {
             now = stream.truncate(before).join();
         }
         StreamCommand.print(now, output.json());
         return ExitCode.OK;
+    }
+
+    /** Fails as a truncation to {@code before} would, and deletes nothing. */
+    static void checkPosition(LogStream stream, StartPosition before, boolean throughProxy, long localMillis) {
+        if (before.kind() != StartPosition.Kind.TIME) {
+            stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
+                    .join()
+                    .close();
+        } else {
+            // An old proxy would truncate, so a proxy is asked about a time before all records.
+            stream.truncationOffset(throughProxy ? 0 : before.value(), OptionalLong.of(localMillis))
+                    .join();
+        }
     }
 }

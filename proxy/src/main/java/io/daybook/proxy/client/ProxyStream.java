@@ -14,6 +14,7 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
@@ -87,6 +88,11 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
     @Override
     public CompletableFuture<StreamInfo> truncate(StartPosition before) {
         return namespace.call(() -> calls.truncate(before));
+    }
+
+    @Override
+    public CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
+        return namespace.call(() -> calls.truncationOffset(beforeMillis, callerMillis));
     }
 
     /** {@code options} do not apply: the proxy that owns the stream seals it. */

@@ -32,8 +32,10 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.grpc.stub.StreamObserver;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -176,12 +178,28 @@ final class StreamCalls {
                                 : CompletableFuture.failedFuture(failure));
     }
 
+    /** Resolves a time without truncating. A proxy that predates {@code fixed_position_only} does truncate. */
+    CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
+        return truncateAtFixedPosition(
+                        StartPosition.time(Instant.ofEpochMilli(beforeMillis)),
+                        callerMillis.orElseGet(SystemClock.INSTANCE::millis))
+                .thenApply(StreamInfo::head)
+                .exceptionallyCompose(
+                        failure -> Futures.cause(failure) instanceof StreamException.ConditionFailed resolved
+                                ? CompletableFuture.completedFuture(resolved.actual())
+                                : CompletableFuture.failedFuture(failure));
+    }
+
     private CompletableFuture<StreamInfo> truncateAtFixedPosition(StartPosition before) {
+        return truncateAtFixedPosition(before, SystemClock.INSTANCE.millis());
+    }
+
+    private CompletableFuture<StreamInfo> truncateAtFixedPosition(StartPosition before, long clientMillis) {
         TruncateRequest request = TruncateRequest.newBuilder()
                 .setId(id.value())
                 .setBefore(Messages.of(before))
                 .setFixedPositionOnly(true)
-                .setClientTimeMs(SystemClock.INSTANCE.millis())
+                .setClientTimeMs(clientMillis)
                 .build();
         return this.<Stream>ask((peer, answer) -> peer.admin()
                         .truncate(request.toBuilder().setStream(name).build(), answer))
