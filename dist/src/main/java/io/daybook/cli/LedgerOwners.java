@@ -40,14 +40,16 @@ final class LedgerOwners {
      * @param owner the stream's owner, or an empty string if it has none
      * @param ownerLive whether the owner's process is still registered
      * @param segment the ledger's segment, or null if the stream does not list it
+     * @param unlisted whether the stream has moved the ledger to its garbage
      */
     record Use(
             String stream,
             String namespace,
             String owner,
             boolean ownerLive,
-            @Nullable SegmentInfo segment) {
-        static final Use NONE = new Use("", "", "", false, null);
+            @Nullable SegmentInfo segment,
+            boolean unlisted) {
+        static final Use NONE = new Use("", "", "", false, null, false);
 
         /** Whether a live owner writes to the ledger, or has created it for its next segment. */
         boolean hasLiveWriter() {
@@ -57,6 +59,20 @@ final class LedgerOwners {
         /** Returns a phrase such as "ledger 7 (stream orders, owner 10.0.0.5:4180)". */
         String describe(LedgerId ledger) {
             return stream.isEmpty() ? "ledger " + ledger : "ledger %s (%s)".formatted(ledger, describeStream());
+        }
+
+        /** Returns how to get rid of the ledger if its segment was given up or removed, or else null. */
+        @Nullable
+        String disposal(LedgerId ledger) {
+            if (unlisted) {
+                return "stream %s no longer lists ledger %s; a janitor deletes it after client.stream.read-grace or client.stream.fenced-delete-delay, or run 'daybook ledger delete %s'"
+                        .formatted(stream, ledger, ledger);
+            }
+            if (segment != null && segment.state() == SegmentInfo.State.LOST) {
+                return "ledger %s is segment %d of stream %s, which was given up; once the stream has been appended to again, run 'daybook ledger delete %s'"
+                        .formatted(ledger, segment.seq(), stream, ledger);
+            }
+            return null;
         }
 
         String describeStream() {
@@ -105,7 +121,7 @@ final class LedgerOwners {
         try {
             found = ledgers.read(ledger, loop).join();
         } catch (CompletionException failure) {
-            return new Use(unknown(failure), "", "", false, null);
+            return new Use(unknown(failure), "", "", false, null, false);
         }
         return found == null ? Use.NONE : find(ledger, found.value());
     }
@@ -120,14 +136,20 @@ final class LedgerOwners {
         Stream stream = streams.computeIfAbsent(new StreamKey(namespace, maker.stream()), this::read);
         StreamMetadata current = stream.metadata();
         if (current == null) {
-            return new Use(stream.name(), namespace, "", false, null);
+            return new Use(stream.name(), namespace, "", false, null, false);
         }
         StreamOwner owner = current.owner();
         SegmentInfo segment = current.segments().stream()
                 .filter(each -> each.ledger().equals(ledger))
                 .findFirst()
                 .orElse(null);
-        return new Use(stream.name(), namespace, owner == null ? "" : owner.address(), stream.ownerLive(), segment);
+        return new Use(
+                stream.name(),
+                namespace,
+                owner == null ? "" : owner.address(),
+                stream.ownerLive(),
+                segment,
+                current.garbage().stream().anyMatch(garbage -> garbage.ledger().equals(ledger)));
     }
 
     private Stream read(StreamKey key) {

@@ -4,6 +4,8 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
 import java.io.PrintStream;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** A {@link Table} whose rows are about ledgers. It adds two last columns: the ledger's stream and its owner. */
@@ -11,6 +13,7 @@ final class LedgerTable {
     private final RepairAccess access;
     private final LedgerOwners owners;
     private final Table table;
+    private final Set<String> advice = new LinkedHashSet<>();
 
     LedgerTable(RepairAccess access, String... headings) {
         this.access = access;
@@ -22,11 +25,17 @@ final class LedgerTable {
     /** Adds a row about {@code ledger}, with one cell for each heading that was given. */
     void row(LedgerId ledger, Object... cells) {
         LedgerOwners.Use use = owners.find(ledger, access.home().metadata());
+        String disposal = use.disposal(ledger);
+        if (disposal != null) {
+            advice.add(disposal);
+        }
         table.row(Stream.concat(Arrays.stream(cells), Stream.of(use.stream(), use.owner()))
                 .toArray());
     }
 
+    /** Prints the rows, and on standard error what to do about ledgers whose records were given up. */
     void print(PrintStream out, boolean json) {
         table.print(out, json);
+        advice.forEach(System.err::println);
     }
 }

@@ -4,7 +4,10 @@ import io.daybook.base.exec.Futures;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerState;
+import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
@@ -12,6 +15,8 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.writer.TailCheck;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,7 +32,8 @@ import picocli.CommandLine.Parameters;
 /** {@code daybook stream check}: whether a stream is what its record says. */
 @Command(
         name = "check",
-        description = "Compares a stream's record with its ledgers; exits with 7 if something is wrong.",
+        description =
+                "Compares a stream's record with its ledgers, and reads what the next writer needs; exits with 7 if something is wrong.",
         footer = {"", "Example: daybook stream check numbers --records"})
 final class StreamCheck extends OnCluster {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -58,8 +64,9 @@ final class StreamCheck extends OnCluster {
             for (StreamInfo.Segment segment : info.segments()) {
                 check(segment, connection, problems);
             }
-            if (records && problems.isEmpty()) {
-                read = read(stream, info, problems);
+            if (problems.isEmpty()) {
+                read = records ? read(stream, info, problems) : 0;
+                problems.addAll(checkTail(stream, connection));
             }
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("stream", name);
@@ -94,6 +101,19 @@ final class StreamCheck extends OnCluster {
             problems.add("segment %d has %d bytes, but its ledger %d has %d"
                     .formatted(segment.sequence(), segment.bytes(), segment.ledger(), ledger.length()));
         }
+    }
+
+    private List<String> checkTail(LogStream stream, Connection connection) {
+        NamespaceLayout layout =
+                connection.binding(namespace.root, namespace.name).resolve().join();
+        Versioned<StreamMetadata> found = new StreamNodes(connection.store(), layout)
+                .readLinearizable(stream.id(), connection.loop())
+                .join();
+        if (found == null) {
+            throw new CommandFailure(ExitCode.NOT_FOUND, "stream %s was deleted during the check".formatted(name));
+        }
+        return TailCheck.run(found.value(), connection.ledgers(), connection.checkedClock(), connection.loop())
+                .join();
     }
 
     /** Reads all records up to the first that is damaged or lost; says how many. */

@@ -1,16 +1,24 @@
 package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.WriterOptions;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -243,6 +251,62 @@ class StreamCommandsTest {
                 .contains("retention    until truncated");
         assertThat(run("defaults").fine(0).lines())
                 .containsExactly("replication  3/3/2", "segmentSize  1GiB", "retention    until truncated");
+    }
+
+    @Test
+    void aDryRunRefusesWhatATruncationRefuses() {
+        feed("1\n", "append", "rehearsed", "--create").fine(1);
+
+        run("truncate", "rehearsed", "--before", "4", "--dry-run").refused(ExitCode.NOT_FOUND, "tail is at 1");
+        run("truncate", "rehearsed", "--before", "cursor:nix", "--dry-run").refused(ExitCode.NOT_FOUND, "nix");
+        run("truncate", "rehearsed", "--before", "-7d", "--dry-run").fine(1);
+        try (Daybook daybook = Daybook.connect(uri)) {
+            LogStream stream = daybook.async().open("rehearsed").join();
+            Instant ahead = Instant.now().plus(Duration.ofDays(30));
+            assertThatThrownBy(() -> StreamTruncate.checkPosition(
+                            stream, StartPosition.time(ahead), false, ahead.toEpochMilli()))
+                    .hasMessageContaining("ahead of the cluster");
+        }
+    }
+
+    @Test
+    void onlyRelativeTimesFollowTheClockOfTheCluster() {
+        StartPosition noon = StartPosition.time(Instant.parse("2026-01-01T12:00:00Z"));
+        long hourMillis = Duration.ofHours(1).toMillis();
+
+        assertThat(new ReadPosition(noon, true)
+                        .corrected(() -> hourMillis)
+                        .start()
+                        .value())
+                .isEqualTo(noon.value() - hourMillis);
+        assertThat(new ReadPosition(noon, false).corrected(() -> hourMillis).start())
+                .isEqualTo(noon);
+    }
+
+    @Test
+    void anUnreadableEndIsReportedAndAuditSaysHowToDisposeOfALostSegment() {
+        feed("1\n", "append", "thin", "--create", "--replication", "3/1/1").fine(1);
+        LedgerId ledger;
+        int holder;
+        try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT);
+                Daybook daybook = Daybook.connect(uri)) {
+            ledger = new LedgerId(daybook.describe("thin").segments().get(0).ledger());
+            LedgerMetadata metadata = connection.ledgers().metadata(ledger).join();
+            holder = cluster.numberOf(metadata.fragments().get(0).bookies().get((int) metadata.lastEntry() % 3));
+        }
+        cluster.stop(holder);
+        try {
+            Ran check = run("check", "thin");
+            assertThat(check.code()).as(check.err()).isEqualTo(ExitCode.PROBLEMS);
+            assertThat(check.text()).contains("the last entry of segment 1 is unreadable");
+
+            run("force-close", "thin", "--segment", "1", "--yes").fine(0);
+            assertThat(Ran.daybook("cluster", "audit", "--copies", "--metadata", uri)
+                            .err())
+                    .contains("segment 1 of stream thin, which was given up", "daybook ledger delete " + ledger);
+        } finally {
+            cluster.restart(holder);
+        }
     }
 
     @Test

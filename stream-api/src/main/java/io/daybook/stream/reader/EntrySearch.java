@@ -3,9 +3,11 @@ package io.daybook.stream.reader;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the last entry of a ledger whose batch starts at or before an offset: by interpolation, and by halving once that has not helped four times.
@@ -14,9 +16,13 @@ import io.daybook.stream.record.RecordFormat;
 final class EntrySearch {
     private static final int INTERPOLATIONS_MAX = 4;
 
+    /** How many entries without records usually end a ledger: a no-op, a producer snapshot and the end marker. */
+    static final int TRAILING_ENTRIES = 3;
+
     private final LedgerReader reader;
     private final Loop loop;
     private final long offset;
+    private final long lastEntry;
     private final Promise<Long> found;
 
     private long low; // starts at or before the offset
@@ -29,6 +35,7 @@ final class EntrySearch {
         this.reader = reader;
         this.loop = loop;
         this.offset = offset;
+        this.lastEntry = lastEntry;
         this.found = loop.promise();
         this.lowOffset = startOffset;
         this.high = lastEntry + 1;
@@ -59,9 +66,18 @@ final class EntrySearch {
         probe(Math.max(low + 1, Math.min(high - 1, guess)));
     }
 
+    static boolean unreadable(@Nullable Throwable failure) {
+        return failure instanceof LedgerException.DataLost || failure instanceof LedgerException.ReadFailed;
+    }
+
     private void probe(long entry) {
         probes++;
         Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
+            if (unreadable(failure) && reader.closed() && lastEntry - entry < TRAILING_ENTRIES) {
+                high = entry; // if the offset is in or after this entry, the reader fails when it gets there
+                step();
+                return;
+            }
             if (entries == null) {
                 found.completeExceptionally(failure == null ? new IllegalStateException() : failure);
                 return;

@@ -148,6 +148,11 @@ final class SegmentCursor implements AutoCloseable {
                 if (read != null) {
                     rangeMax = rangeMax < countMax ? 2 * rangeMax : Integer.MAX_VALUE;
                     accept(read.entries(), chunk);
+                } else if (EntrySearch.unreadable(failure) && segment.ended() && position >= segment.endOffset()) {
+                    chunk.complete(new Chunk(List.of(), true)); // only entries without records remain
+                } else if (EntrySearch.unreadable(failure) && count > 1 && reachesTrailingEntries(count)) {
+                    rangeMax = count / 2;
+                    chunk.complete(new Chunk(List.of(), false));
                 } else if (passesOver(failure)) {
                     passOverLost(count);
                     chunk.complete(new Chunk(List.of(), false));
@@ -157,6 +162,10 @@ final class SegmentCursor implements AutoCloseable {
             });
         }
         return chunk;
+    }
+
+    private boolean reachesTrailingEntries(int count) {
+        return segment.ended() && segment.lastEntry() - (nextEntry + count - 1) < EntrySearch.TRAILING_ENTRIES;
     }
 
     private boolean passesOver(@Nullable Throwable failure) {

@@ -24,6 +24,9 @@ final class ProducerReplay {
     private final ProducerTable table;
     private final Promise<ProducerTable> done;
 
+    /** The table already covers the records before this offset. The start of a rewritten segment covers all of them. */
+    private long coveredOffset;
+
     private ProducerReplay(LedgerReader reader, Loop loop, CheckedClock clock, long last) {
         this.table = new ProducerTable(clock);
         this.reader = reader;
@@ -69,11 +72,18 @@ final class ProducerReplay {
     private void apply(LedgerEntry entry) {
         try (RecordBatch batch = RecordBatch.parse(entry.payload().retainedSlice())) {
             if (!batch.header().control()) {
-                table.replay(batch.header());
+                if (batch.header().baseOffset() >= coveredOffset) {
+                    table.replay(batch.header());
+                }
             } else if (batch.control() instanceof ControlRecord.Snapshot snapshot) {
                 table.load(snapshot.producers());
             } else if (batch.control() instanceof ControlRecord.SegmentStart start) {
                 table.load(start.producers());
+                coveredOffset = start.producers().stream()
+                        .flatMap(producer -> producer.getRecentList().stream())
+                        .mapToLong(result -> result.getFirstOffset() + result.getCount())
+                        .max()
+                        .orElse(0);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.daybook.stream.writer;
 
+import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -256,7 +257,7 @@ final class SegmentAcquisition {
             SegmentInfo segment = unended.get(endings.size());
             Futures.whenDone(recovery.recover(segment, end), loop, (found, failure) -> {
                 if (found == null) {
-                    retry(failure, this::next);
+                    retry(segment, failure, this::next);
                     return;
                 }
                 endings.add(found.ending());
@@ -282,7 +283,7 @@ final class SegmentAcquisition {
                 } else if (failure instanceof StreamException.DataLost lost) {
                     restartIfRewritten(lost);
                 } else {
-                    retry(failure, this::findTail);
+                    retry(record.lastEnded(), failure, this::findTail);
                 }
             });
         }
@@ -325,18 +326,19 @@ final class SegmentAcquisition {
         }
 
         /** Never skips a segment: tries again until the time is up, then gives the stream back as it is. */
-        private void retry(@Nullable Throwable failure, Runnable step) {
+        private void retry(@Nullable SegmentInfo segment, @Nullable Throwable failure, Runnable step) {
             if (failure instanceof StreamException) {
                 failOwned(failure, mutations); // retrying does not help with damaged or lost data
             } else if (deadline.expired(loop.clock())) {
                 failOwned(
                         new StreamException.Unavailable(
                                 Outcome.NOT_APPLIED,
-                                "stream %s could not be recovered within %s: %s"
+                                "stream %s could not be recovered within %s: %s%s"
                                         .formatted(
                                                 record.name(),
-                                                settings.recoveryTimeout(),
-                                                failure == null ? "no answer" : failure.getMessage()),
+                                                Durations.format(settings.recoveryTimeout()),
+                                                failure == null ? "no answer" : failure.getMessage(),
+                                                recovery.advice(segment, failure)),
                                 failure),
                         mutations);
             } else {

@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
 final class SegmentRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentRecovery.class);
     private static final Duration LOST_PRODUCERS_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration STEP_BACK_TIMEOUT = Duration.ofSeconds(10);
+    private static final int STEP_BACK_ENTRIES_MAX = 8;
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
 
     private final LedgerClient ledgers;
@@ -130,7 +132,7 @@ final class SegmentRecovery {
         if (segment.state() == SegmentInfo.State.CLOSED) {
             return segment.lastEntry() < 0
                     ? loop.completed(recordedTail(new ProducerTable(clock)))
-                    : tailAt(segment, segment.lastEntry());
+                    : tailOfClosed(segment);
         }
         int index = record.segments().indexOf(segment);
         while (index > 0 && record.segments().get(index).state() == SegmentInfo.State.LOST) {
@@ -144,6 +146,35 @@ final class SegmentRecovery {
     private Tail recordedTail(ProducerTable producers) {
         TailState known = record.tail();
         return new Tail(new TailState(record.endOfEnded(), known.timestamp(), known.txid(), known.fence()), producers);
+    }
+
+    /**
+     * Reads the state at the last entry, or at an earlier one if the end marker or the last snapshot is unreadable.
+     * Only an entry that ends at the segment's end offset is accepted. No records follow it, so no producer is
+     * forgotten, whether the bookie is lost or merely down.
+     */
+    private Promise<Tail> tailOfClosed(SegmentInfo segment) {
+        return tailAt(segment, segment.lastEntry()).recoverWith(Exception.class, failure -> {
+            if (!unreadable(failure)) {
+                return loop.failed(failure);
+            }
+            return stepBack(segment, segment.lastEntry() - 1, Deadline.after(clock, STEP_BACK_TIMEOUT), failure);
+        });
+    }
+
+    /** Fails with {@code original} unless {@code entry} or one shortly before it has the final state. */
+    private Promise<Tail> stepBack(SegmentInfo segment, long entry, Deadline deadline, Exception original) {
+        if (entry < 0 || segment.lastEntry() - entry > STEP_BACK_ENTRIES_MAX || deadline.expired(clock)) {
+            return loop.failed(original);
+        }
+        return tailAt(segment, entry).recoverWith(Exception.class, failure -> {
+            LOG.debug("entry {} of {} does not yield the final state", entry, segment, failure);
+            return unreadable(failure) ? stepBack(segment, entry - 1, deadline, original) : loop.failed(original);
+        });
+    }
+
+    private static boolean unreadable(Throwable failure) {
+        return failure instanceof StreamException.DataLost || failure instanceof LedgerException.ReadFailed;
     }
 
     private Promise<Tail> tailAt(SegmentInfo segment, long entry) {
@@ -167,7 +198,7 @@ final class SegmentRecovery {
             // A later segment without records may have raised the fence, and is no longer listed.
             TailState fenced = new TailState(
                     state.nextOffset(),
-                    state.timestamp(),
+                    Math.max(state.timestamp(), segment.maxTimestamp()),
                     state.txid(),
                     Math.max(state.fence(), record.tail().fence()));
             return ProducerReplay.read(reader, loop, clock, header, entry)
@@ -253,13 +284,20 @@ final class SegmentRecovery {
         }
     }
 
+    /** Returns what to do about a {@code failure} in {@code segment} that retries have not cured, or an empty string. */
+    String advice(@Nullable SegmentInfo segment, @Nullable Throwable failure) {
+        boolean bookiesMissing =
+                failure instanceof LedgerException.ReadFailed || failure instanceof LedgerException.RecoveryUndecided;
+        return segment != null && bookiesMissing ? "; start the bookies that are down" + advice(segment) : "";
+    }
+
     /** A prepared segment is given up together with the open one before it. */
     private String advice(SegmentInfo segment) {
         SegmentInfo culprit =
                 segment.state() == SegmentInfo.State.NEXT ? record.unended().get(0) : segment;
         return culprit.state() == SegmentInfo.State.NEXT
                 ? ""
-                : "; if the data is gone, as after a metadata restore, continue without it: 'daybook stream force-close %s --segment %d'"
+                : "; if the data is gone, as after a disk loss or a metadata restore, save the records that can still be read, then give the segment up: 'daybook stream force-close %s --segment %d'"
                         .formatted(record.name(), culprit.seq());
     }
 

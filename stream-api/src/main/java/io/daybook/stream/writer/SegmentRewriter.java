@@ -142,7 +142,7 @@ public final class SegmentRewriter {
             LedgerId id = ledger.ledger();
             Copy copy = new Copy(ledger, from);
             return change(mutations.beginRewrite(id, clock.latestMillis()))
-                    .thenCompose(begun -> copy.appendStart())
+                    .thenCompose(begun -> copy.appendStart(tail))
                     .thenCompose(done -> fill.apply(copy))
                     .thenCompose(done -> copy.finish(tail))
                     .thenCompose(content ->
@@ -175,10 +175,15 @@ public final class SegmentRewriter {
             this.nextOffset = from.nextOffset();
         }
 
-        Promise<Void> appendStart() {
+        /** The start carries the final producers too, so that they survive the loss of the last entry. */
+        Promise<Void> appendStart(Tail tail) {
             return appendControl(
                     new ControlRecord.SegmentStart(
-                            stream.id().value(), segment.seq(), segment.epoch(), from, List.of()),
+                            stream.id().value(),
+                            segment.seq(),
+                            segment.epoch(),
+                            from,
+                            tail.producers().snapshot(List.of())),
                     from);
         }
 
