@@ -33,6 +33,7 @@ final class Import implements AutoCloseable {
     // Guarded by this.
     private long stored;
     private long uncertain;
+    private boolean acknowledgedLost;
     private long lastStoredLine;
     private long firstFailedLine = Long.MAX_VALUE;
     private @Nullable Throwable firstFailure;
@@ -67,7 +68,15 @@ final class Import implements AutoCloseable {
 
     /** Stops reading because the writer has failed. */
     void fail(Throwable failure) {
+        noteLoss(failure);
         input.stop(new CompletionException(Futures.cause(failure)));
+    }
+
+    /** Notes whether a failure of the writer says that acknowledged records are lost. */
+    synchronized void noteLoss(@Nullable Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            acknowledgedLost |= cause instanceof StreamException.DataLost;
+        }
     }
 
     /** Waits for space, then starts the append of input line {@code line}. Throws if an earlier append has failed. */
@@ -116,12 +125,18 @@ final class Import implements AutoCloseable {
 
     /** Says what was stored, for example "stored 50 records in stream orders". */
     synchronized String describeStored(String unit, String destination) {
+        if (acknowledgedLost) {
+            return "%d %s were acknowledged, but %s has lost %s".formatted(stored, unit, destination, unit);
+        }
         String text = "stored %d %s in %s".formatted(stored, unit, destination);
         return uncertain == 0 ? text : "%s, and %d more may have been stored".formatted(text, uncertain);
     }
 
     /** Says at which line of the input to resume. */
     synchronized String describeResume() {
+        if (acknowledgedLost) {
+            return "read the stream to find the last record that remains, and resume after its line";
+        }
         long line = Math.min(firstFailedLine, nextLine);
         if (lastStoredLine > line) {
             return "line %d was not stored, but later lines up to line %d were".formatted(line, lastStoredLine);

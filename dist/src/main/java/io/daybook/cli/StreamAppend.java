@@ -99,8 +99,13 @@ final class StreamAppend extends StreamCommand.OnStream {
                 writer.close().join();
             } catch (IOException | RuntimeException failure) {
                 job.awaitOutcomes();
-                // A failure of the close would only repeat or hide the first failure.
-                writer.close().handle((closed, alsoFailed) -> null).join();
+                // A failure of the close would only repeat or hide the first failure, but it can reveal a loss.
+                writer.close()
+                        .exceptionally(alsoFailed -> {
+                            job.noteLoss(alsoFailed);
+                            return null;
+                        })
+                        .join();
                 throw job.failure(failure, summary(job, known >= 0));
             }
             print(writer.committedTail(), job.stored(), known);

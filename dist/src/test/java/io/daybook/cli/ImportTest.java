@@ -67,4 +67,14 @@ class ImportTest {
 
         assertThat(job.describeResume()).isEqualTo("line 1 was not stored, but later lines up to line 2 were");
     }
+
+    @Test
+    void noLineToResumeAtIsAdvisedAfterAcknowledgedRecordsWereLost() throws InterruptedException {
+        job.append(1, 1, () -> CompletableFuture.completedFuture(null));
+
+        job.fail(new StreamException.Unavailable(Outcome.UNKNOWN, "gave up", new StreamException.DataLost("lost")));
+
+        assertThat(job.describeStored("records", "stream s")).doesNotContain("stored 1");
+        assertThat(job.describeResume()).doesNotContain("line 2").contains("last record");
+    }
 }

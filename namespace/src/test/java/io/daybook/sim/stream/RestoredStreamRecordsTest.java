@@ -7,10 +7,14 @@ import io.daybook.namespace.Namespace;
 import io.daybook.sim.SimMetadata;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A writer that outlives a restore of the metadata from a backup. */
 final class RestoredStreamRecordsTest {
@@ -60,5 +64,35 @@ final class RestoredStreamRecordsTest {
         world.await(writer.close().exceptionally(failure -> null));
 
         assertThat(metadata.node(path).data()).isEqualTo(restored);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aWriterWhoseSegmentIsNewerThanTheBackupSaysWhichOffsetsAreLost(boolean ownerInBackup) {
+        Namespace namespace = world.process("a");
+        world.await(namespace.create("s", StreamConfig.DEFAULT));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        world.await(writer.append(LogRecord.of("kept")));
+        SimMetadata.Backup backup = world.world.metadata().backup();
+        if (!ownerInBackup) {
+            world.await(writer.close());
+            writer = world.await(namespace.openWriter("s"));
+        }
+        for (int i = 0; i < 2; i++) {
+            world.await(writer.roll());
+            world.await(writer.append(LogRecord.of("lost")));
+        }
+        world.world.runFor(Duration.ofSeconds(5));
+
+        world.world.metadata().restore(backup);
+        world.world.runFor(Duration.ofMinutes(3));
+
+        CompletableFuture<?> closed = writer.closed();
+        assertThat(closed).isDone();
+        assertThat(catchThrowable(() -> world.await(closed)))
+                .hasMessageContaining("metadata went back")
+                .hasMessageContaining("offsets 1 to 2 are lost")
+                .hasMessageNotContaining("force-close")
+                .hasCauseInstanceOf(StreamException.DataLost.class);
     }
 }

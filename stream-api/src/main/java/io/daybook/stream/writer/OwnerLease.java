@@ -6,6 +6,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.OwnerMutations;
+import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamRecords;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -31,6 +32,12 @@ final class OwnerLease {
 
     /** Receives the results of renewals, on the loop. */
     interface Listener {
+        /** Returns the newest metadata that the owner has seen. */
+        StreamMetadata knownMetadata();
+
+        /** The metadata has lost segments. This is the last call. */
+        void onRolledBack(MetadataRollback rollback);
+
         /** The metadata still names this owner. */
         void onRenewed();
 
@@ -81,6 +88,7 @@ final class OwnerLease {
     private void renew(Listener listener) {
         long asked = loop.clock().nanos();
         Deadline deadline = Deadline.after(loop.clock(), Duration.ofNanos(leaseNanos / RENEWALS));
+        StreamMetadata known = listener.knownMetadata();
         Futures.whenDone(records.read(deadline), loop, (record, failure) -> {
             if (ended) {
                 return;
@@ -88,7 +96,10 @@ final class OwnerLease {
             StreamException refusal = record != null
                     ? mutations.ownerRefusal(record)
                     : failure instanceof StreamException.Deleted deleted ? deleted : null;
-            if (refusal != null) {
+            MetadataRollback rollback = record == null ? null : MetadataRollback.between(known, record);
+            if (rollback != null) {
+                listener.onRolledBack(rollback);
+            } else if (refusal != null) {
                 listener.onRefused(refusal);
             } else if (failure == null) {
                 askedNanos = asked;

@@ -511,7 +511,8 @@ final class SegmentChain implements OwnerLease.Listener {
                                     segment.ledger().ledger(),
                                     env.name(),
                                     segment.ending().seq()),
-                    null);
+                    MetadataRollback.loss(
+                            segment.ending().startOffset(), segment.ending().endOffset()));
         });
     }
 
@@ -600,18 +601,39 @@ final class SegmentChain implements OwnerLease.Listener {
         if (isOver()) {
             return;
         }
+        StreamMetadata known = knownMetadata();
         Promise<StreamMetadata> read = env.records().read(env.deadline(OWNER_CHECK_TIMEOUT));
         Async.withTimeout(loop, OWNER_CHECK_TIMEOUT, "reading the stream's metadata", read)
                 .onComplete(
                         metadata -> {
                             StreamException refusal = env.mutations().ownerRefusal(metadata);
-                            if (refusal != null) {
+                            MetadataRollback rollback = MetadataRollback.between(known, metadata);
+                            if (rollback != null) {
+                                onRolledBack(rollback);
+                            } else if (refusal != null) {
                                 onRefused(refusal);
                             } else if (!isOver()) {
                                 then.run();
                             }
                         },
                         this::onOwnerUnknown);
+    }
+
+    @Override
+    public StreamMetadata knownMetadata() {
+        return updates.record();
+    }
+
+    @Override
+    public void onRolledBack(MetadataRollback rollback) {
+        // Appends continue in a prepared segment before the metadata has its first offset.
+        long from = current != null && current.ending().seq() == rollback.segment()
+                ? current.ending().startOffset()
+                : rollback.startOffset();
+        giveUp(
+                "the metadata went back to an earlier state, as after a restore, and lacks segment %d"
+                        .formatted(rollback.segment()),
+                MetadataRollback.loss(from, committedOffset()));
     }
 
     /** A fence usually means a new owner, so callers are not kept waiting for metadata that cannot be read. */
