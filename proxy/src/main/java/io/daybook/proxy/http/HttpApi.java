@@ -174,6 +174,9 @@ public final class HttpApi implements HttpService {
 
     private CompletableFuture<HttpResponse> answer(ServiceRequestContext context, HttpRequest request, Target target) {
         String stream = target.stream();
+        if (request.method() == HttpMethod.DELETE || target.part().startsWith(":")) {
+            refuseUnknownParameters(context);
+        }
         long id = streamId(context);
         if (id != 0 && (stream == null || request.method() == HttpMethod.PUT)) {
             throw new StreamException.Invalid("id selects an existing stream; leave it out to list or create streams");
@@ -219,6 +222,16 @@ public final class HttpApi implements HttpService {
                                 .thenApply(HttpApi::info);
                 };
         };
+    }
+
+    /** A request that cannot be undone must not run without its guard because {@code id} is misspelt. */
+    private static void refuseUnknownParameters(ServiceRequestContext context) {
+        for (String name : context.queryParams().names()) {
+            if (!name.equals("id")) {
+                throw new StreamException.Invalid(
+                        "unknown query parameter '%s'; this request accepts only id".formatted(name));
+            }
+        }
     }
 
     /** Returns the query parameter {@code id}, or 0 if the request has none. */

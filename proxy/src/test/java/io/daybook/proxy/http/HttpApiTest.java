@@ -255,4 +255,18 @@ class HttpApiTest {
         assertThat(large.statusCode()).isEqualTo(413);
         assertThat(send("GET", records, "").body()).isEqualTo("{\"records\":[],\"next\":0,\"tail\":0}\n");
     }
+
+    @Test
+    void destructiveRequestsRefuseUnknownQueryParameters() throws Exception {
+        send("PUT", url + "/misspelt", "");
+        appendText("misspelt", "a");
+
+        assertThat(List.of(
+                        send("POST", url + "/misspelt:truncate?ID=123", "{\"before\":1}"),
+                        send("POST", url + "/misspelt:seal?ID", ""),
+                        send("DELETE", url + "/misspelt?ID=123", "")))
+                .allMatch(response ->
+                        response.statusCode() == 400 && response.body().contains("'ID'"));
+        assertThat(send("GET", url + "/misspelt?ID=123", "").body()).contains("\"head\":0,\"tail\":1,\"sealed\":false");
+    }
 }
