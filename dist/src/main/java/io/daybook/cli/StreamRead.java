@@ -97,6 +97,7 @@ final class StreamRead extends StreamPrinter {
                     return false;
                 }
                 records.forEach(record -> print(out, record));
+                out.flush(); // the next read may have to wait
             }
             return true;
         } finally {

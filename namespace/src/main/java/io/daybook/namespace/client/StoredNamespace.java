@@ -339,7 +339,7 @@ final class StoredNamespace implements Namespace {
     // ---- for a stream that was found
 
     CompletableFuture<StreamInfo> describe(StreamId id) {
-        return onLoop(() -> readers.tail(id).thenApply(StoredNamespace::info), info -> {});
+        return onLoop(() -> readers.describe(id).thenApply(StoredNamespace::info), info -> {});
     }
 
     CompletableFuture<Long> tail(StreamId id) {

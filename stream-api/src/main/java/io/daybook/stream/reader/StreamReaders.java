@@ -62,18 +62,31 @@ public final class StreamReaders {
 
     /** The record and the committed tail, which counts every append that a writer of this process has answered. */
     public Promise<Tail> tail(StreamId stream) {
+        return tail(stream, false);
+    }
+
+    /** As {@link #tail}, but an open segment whose ledger no longer exists counts as empty. */
+    public Promise<Tail> describe(StreamId stream) {
+        return tail(stream, true);
+    }
+
+    private Promise<Tail> tail(StreamId stream, boolean skipsDeleted) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<Tail> found = loop.promise();
         loop.onFailure(bug -> found.completeExceptionally(internalError(stream, bug)));
         loop.execute(() -> Futures.whenDone(
-                ask(stream, new StreamRecords(store, stream, loop), loop),
+                ask(stream, new StreamRecords(store, stream, loop), loop, skipsDeleted),
                 loop,
                 (tail, failure) -> complete(found, tail, failure)));
         return found;
     }
 
     private CompletableFuture<Tail> ask(StreamId stream, StreamRecords records, Loop loop) {
-        return TailQuery.ask(records, ledgers, loop, PATIENCE)
+        return ask(stream, records, loop, false);
+    }
+
+    private CompletableFuture<Tail> ask(StreamId stream, StreamRecords records, Loop loop, boolean skipsDeleted) {
+        return TailQuery.ask(records, ledgers, loop, PATIENCE, skipsDeleted)
                 .thenApply(tail -> tail.atLeast(knownTail.applyAsLong(stream)));
     }
 

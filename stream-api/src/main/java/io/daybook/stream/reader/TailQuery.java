@@ -5,6 +5,8 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
@@ -15,13 +17,17 @@ import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Where a stream ends now, as far as it is committed: a lower bound that needs no owner and disturbs none. Belongs to the stream's loop.
  */
 public final class TailQuery {
+    private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
     private static final long PAUSE_NANOS = 100_000_000;
 
     private final StreamRecords records;
@@ -29,8 +35,11 @@ public final class TailQuery {
     private final Loop loop;
     private final Deadline deadline;
     private final Promise<Tail> answer;
+    private final boolean skipsDeleted;
+    private final List<LedgerId> notFound = new ArrayList<>(0);
 
-    private TailQuery(StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience) {
+    private TailQuery(StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience, boolean skipsDeleted) {
+        this.skipsDeleted = skipsDeleted;
         this.records = records;
         this.ledgers = ledgers;
         this.loop = loop;
@@ -54,7 +63,13 @@ public final class TailQuery {
 
     /** Asks; fails with Deleted or Unavailable. Only from {@code loop}. */
     public static Promise<Tail> ask(StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience) {
-        TailQuery query = new TailQuery(records, ledgers, loop, patience);
+        return ask(records, ledgers, loop, patience, false);
+    }
+
+    /** @param skipsDeleted whether an open segment whose ledger no longer exists counts as empty */
+    static Promise<Tail> ask(
+            StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience, boolean skipsDeleted) {
+        TailQuery query = new TailQuery(records, ledgers, loop, patience, skipsDeleted);
         query.start();
         return query.answer;
     }
@@ -80,6 +95,10 @@ public final class TailQuery {
         SegmentInfo segment = unended.get(0);
         Futures.whenDone(
                 ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)), loop, (reader, failure) -> {
+                    if (skipsDeleted && failure instanceof LedgerException.NoSuchLedger) {
+                        onNotFound(record, unended, end, failure);
+                        return;
+                    }
                     if (reader == null) {
                         again(failure);
                         return;
@@ -98,6 +117,22 @@ public final class TailQuery {
                         }
                     });
                 });
+    }
+
+    /** The first time, the segment may just have been removed, so the metadata is read again. */
+    private void onNotFound(StreamMetadata record, List<SegmentInfo> unended, long end, Throwable failure) {
+        SegmentInfo segment = unended.get(0);
+        if (!notFound.contains(segment.ledger())) {
+            notFound.add(segment.ledger());
+            again(failure);
+            return;
+        }
+        LOG.warn(
+                "stream={} ledger {} of open segment {} no longer exists, so the tail excludes its records",
+                record.name(),
+                segment.ledger(),
+                segment.seq());
+        lookInto(record, following(unended), Math.max(end, record.head()));
     }
 
     private void readLast(
