@@ -108,6 +108,11 @@ enum RecordForm {
                             .replace("\uFEFF", "")
                             .strip()))
                     : object(line);
+        } catch (UnknownField unknown) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "line %d is not a record in JSON: %s".formatted(number, unknown.getMessage()),
+                    unknown);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -124,6 +129,14 @@ enum RecordForm {
     }
 
     // ---- JSON
+
+    private static final class UnknownField extends IOException {
+        private static final long serialVersionUID = 1;
+
+        UnknownField(String field, String known) {
+            super("unknown field '%s' (%s)".formatted(field, known));
+        }
+    }
 
     private static LogRecord object(byte[] line) throws IOException {
         byte[] key = null;
@@ -149,7 +162,7 @@ enum RecordForm {
                     }
                     case "offset", "timestamp", "txid" ->
                         require(json.currentToken().isNumeric());
-                    default -> throw new IllegalArgumentException("a record has no field " + field);
+                    default -> throw new UnknownField(field, "a record has value, key and headers");
                 }
             }
             require(hasValue && json.nextToken() == null);
@@ -167,7 +180,7 @@ enum RecordForm {
             switch (field) {
                 case "name", "nameBase64" -> name = bytes(json, field);
                 case "value", "valueBase64" -> value = bytes(json, field);
-                default -> throw new IllegalArgumentException("a header has no field " + field);
+                default -> throw new UnknownField(field, "a header has name and value");
             }
         }
         if (name == null || value == null) {

@@ -39,7 +39,10 @@ final class StreamAppend extends StreamCommand.OnStream {
     @Mixin
     private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
 
-    @Option(names = "--create", description = "make the stream if there is none")
+    @Option(
+            names = "--create",
+            description =
+                    "create the stream if there is none; exits 4 if it exists with other settings than those given")
     private boolean create;
 
     @Option(
@@ -120,6 +123,7 @@ final class StreamAppend extends StreamCommand.OnStream {
         if (create) {
             options.createIfMissing(namespace, name());
         }
+        options.requireSame(namespace, name());
         return namespace
                 .openWriter(name(), takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNER_WAIT))
                 .join();

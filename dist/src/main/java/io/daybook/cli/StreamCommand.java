@@ -215,6 +215,24 @@ final class StreamCommand extends Group {
             return namespace.create(name, over(namespace.defaults().join())).join();
         }
 
+        /** Fails if a setting that was given differs from that of the existing stream. */
+        void requireSame(Namespace namespace, String name) {
+            if (replication == null && segmentSize == null && retention.isEmpty()) {
+                return;
+            }
+            StreamConfig config = namespace.describe(name).join().config();
+            if (!over(config).equals(config)) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "stream %s exists with other settings (replication %s, segment size %s, retention %s); leave out the options that differ, or change the stream with 'daybook stream configure'"
+                                .formatted(
+                                        name,
+                                        config.replication(),
+                                        config.segmentSizeMax(),
+                                        RetentionOptions.text(config.retention())));
+            }
+        }
+
         /** Makes the stream unless there is one of that name. */
         void createIfMissing(Namespace namespace, String name) {
             try {

@@ -95,6 +95,12 @@ final class StreamCursors extends Group {
             StreamCursor cursor = take(stream);
             cursor.reset(offset).join();
             cursor.release().join();
+            long head = stream.describe().join().head();
+            if (offset < head) {
+                System.err.printf(
+                        "warning: offset %d of stream %s is truncated, so reading from this cursor fails; the oldest offset is %d%n",
+                        offset, name(), head);
+            }
             if (output.json()) {
                 System.out.println(JsonOutput.line(Map.of("cursor", cursor(), "offset", offset)));
             } else {

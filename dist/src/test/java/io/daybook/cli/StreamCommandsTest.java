@@ -333,4 +333,30 @@ class StreamCommandsTest {
                         "stream broken forgets its producers, because segment %s is lost".formatted(segment.group(1)));
         assertThat(run("read", "broken", "--from", "2").fine(0).lines()).containsExactly("3");
     }
+
+    @Test
+    void appendRefusesSettingsThatDifferFromThoseOfTheStream() {
+        feed("1\n", "append", "kept", "--create", "--retention-age", "1h").fine(1);
+        feed("2\n", "append", "kept", "--create", "--retention-age", "60min").fine(1);
+
+        feed("3\n", "append", "kept", "--create", "--retention-age", "30d")
+                .refused(ExitCode.CONFLICT, "retention 1h", "stream configure");
+        feed("3\n", "append", "kept", "--segment-size", "1MiB").refused(ExitCode.CONFLICT, "segment size");
+        assertThat(run("read", "kept").lines()).containsExactly("1", "2");
+    }
+
+    @Test
+    void settingACursorBelowTheHeadWarns() {
+        feed("1\n2\n", "append", "behind", "--create").fine(1);
+        run("truncate", "behind", "--before", "1").fine(0);
+
+        assertThat(run("cursor", "set", "behind", "c", "0").fine(2).err()).contains("the oldest offset is 1");
+        run("cursor", "set", "behind", "c", "1").fine(1);
+    }
+
+    @Test
+    void jsonInputNamesAnUnknownField() {
+        feed("{\"value\":\"c\",\"kye\":\"x\"}\n", "append", "misspelt", "--create", "--format", "json")
+                .refused(ExitCode.REFUSED, "unknown field 'kye'");
+    }
 }
