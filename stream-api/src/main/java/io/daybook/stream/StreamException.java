@@ -1,5 +1,6 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
@@ -280,8 +281,28 @@ public abstract sealed class StreamException extends DaybookException {
     public static final class DataLost extends StreamException {
         private static final long serialVersionUID = 1;
 
+        private final boolean rolledBack;
+
         public DataLost(String message) {
+            this(message, false);
+        }
+
+        /** @hidden */
+        @Internal
+        public DataLost(String message, boolean rolledBack) {
             super(Code.DATA_LOSS, Advice.GIVE_UP, Outcome.NOT_APPLIED, message, null);
+            this.rolledBack = rolledBack;
+        }
+
+        /**
+         * Returns whether the lost records precede the reader's position, and their offsets can be used again. Not
+         * transmitted by a proxy.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean rolledBack() {
+            return rolledBack;
         }
     }
 

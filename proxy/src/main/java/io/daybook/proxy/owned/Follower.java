@@ -32,7 +32,7 @@ final class Follower implements StreamReader {
     private boolean reading; // by itself
     private boolean watched; // for rest
     private long readNanos; // when it last read by itself
-    private boolean joined;
+    private SharedTails.@Nullable Followed joined;
     private boolean closed;
     private volatile long offset;
     private volatile long knownTail;
@@ -46,20 +46,31 @@ final class Follower implements StreamReader {
         this.offset = own.offset();
         loop.execute(() -> {
             if (!closed) {
-                joined = true;
-                tails.join(stream.id(), options.stored());
                 share();
                 restLater();
             }
         });
     }
 
+    private SharedTails.Followed followed() {
+        SharedTails.Followed followed = joined;
+        if (followed == null) {
+            followed = tails.join(stream.id(), options.stored());
+            joined = followed;
+        }
+        return followed;
+    }
+
+    private SharedTail sharedTail() {
+        return tails.tail(followed(), stream, options.stored());
+    }
+
     /** Gives up reading by itself as soon as the tail has what comes next, be it asked for or not: an open reader reads ahead. */
     private void share() {
-        if (closed) {
+        if (closed || followed().failure() != null) {
             return;
         }
-        SharedTail tail = tails.tail(stream, options.stored());
+        SharedTail tail = sharedTail();
         if (tail.opening()) {
             tail.await(this::share);
         } else if (own != null && !reading && tail.has(offset)) {
@@ -114,7 +125,12 @@ final class Follower implements StreamReader {
                             Outcome.NOT_APPLIED, "the reader of stream %s was closed".formatted(stream.name())));
             return;
         }
-        SharedTail tail = tails.tail(stream, options.stored());
+        Throwable invalid = followed().failure();
+        if (invalid != null) {
+            request.answer().completeExceptionally(invalid);
+            return;
+        }
+        SharedTail tail = sharedTail();
         StreamReader reader = own;
         if (patient && tail.opening()) {
             new Waiting(tail, request, () -> serve(request, false)).begin(Math.min(left(request), OPENING_NANOS_MAX));
@@ -131,7 +147,7 @@ final class Follower implements StreamReader {
                         own = opened;
                         if (opened == null) {
                             request.answer().completeExceptionally(failure);
-                        } else if (closed) {
+                        } else if (closed || followed().failure() != null) {
                             opened.close();
                             serve(request, false);
                         } else {
@@ -161,8 +177,8 @@ final class Follower implements StreamReader {
     }
 
     private void lookAtTail() {
-        if (!closed) {
-            knownTail = Math.max(offset, tails.tail(stream, options.stored()).end());
+        if (!closed && followed().failure() == null) {
+            knownTail = Math.max(offset, sharedTail().end());
         }
     }
 
@@ -245,8 +261,8 @@ final class Follower implements StreamReader {
             if (own != null) {
                 own.close();
             }
-            if (joined) {
-                tails.leave(stream.id(), options.stored());
+            if (joined != null) {
+                tails.leave(joined);
             }
         });
     }

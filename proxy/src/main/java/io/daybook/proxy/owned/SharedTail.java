@@ -8,6 +8,7 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,7 +17,6 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +29,11 @@ final class SharedTail {
     private static final int CHUNK_BYTES = 1 << 20;
     static final long KEPT_BYTES_MAX = 8 << 20;
     private static final Duration FOREVER = Duration.ofDays(36_500);
+    private static final Duration SEALED_CHECK = Duration.ofSeconds(1);
 
+    private final LogStream stream;
     private final Loop loop;
+    private final EndListener onEnd;
     private final LongConsumer onKept;
     private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
     private final Set<Runnable> waiting = new LinkedHashSet<>(); // for more
@@ -38,6 +41,15 @@ final class SharedTail {
     private long keptBytes;
     private long next = -1; // offset behind what was read, −1 until it begins
     private boolean over;
+
+    /** Told when the tail cannot continue. */
+    interface EndListener {
+        /** The followers' positions cannot be trusted. Called before the waiting followers are woken. */
+        void failed(Throwable failure);
+
+        /** The tail is closed. Unless it has failed, the followers read on by themselves. */
+        void ended();
+    }
 
     /** Some records that follow each other without a gap, or batches of them. */
     private record Chunk(long first, Records content, long bytes) {
@@ -49,9 +61,10 @@ final class SharedTail {
     /**
      * @param stored whether it keeps batches instead of records
      * @param onKept told how many bytes more it keeps, or fewer
-     * @param onEnd called when it cannot go on: followers read by themselves then
      */
-    SharedTail(LogStream stream, boolean stored, Loop loop, LongConsumer onKept, Consumer<SharedTail> onEnd) {
+    SharedTail(LogStream stream, boolean stored, Loop loop, LongConsumer onKept, EndListener onEnd) {
+        this.stream = stream;
+        this.onEnd = onEnd;
         this.loop = loop;
         this.onKept = onKept;
         Futures.whenDone(
@@ -59,7 +72,7 @@ final class SharedTail {
                 loop,
                 (opened, failure) -> loop.run(() -> {
                     if (opened == null || over) {
-                        end(onEnd);
+                        end(null);
                         if (opened != null) {
                             opened.close();
                         }
@@ -68,24 +81,72 @@ final class SharedTail {
                     reader = opened;
                     next = opened.offset();
                     wake();
-                    read(opened, onEnd);
+                    read(opened);
                 }));
     }
 
-    private void read(StreamReader from, Consumer<SharedTail> onEnd) {
+    private void read(StreamReader from) {
         Futures.whenDone(
                 from.next(RECORDS_MAX, CHUNK_BYTES, FOREVER),
                 loop,
                 (records, failure) -> loop.run(() -> {
-                    if (records == null || over || !records.gaps().isEmpty()) {
-                        end(onEnd);
-                        return;
-                    }
-                    add(records);
-                    if (!records.endOfStream()) {
-                        read(from, onEnd);
+                    if (records == null) {
+                        onFailure(from, failure);
+                    } else if (over || !records.gaps().isEmpty()) {
+                        end(null);
+                    } else {
+                        add(records);
+                        if (records.endOfStream()) {
+                            checkSealedLater(from);
+                        } else {
+                            read(from);
+                        }
                     }
                 }));
+    }
+
+    /**
+     * Only this reader can tell whether the metadata is the same after an outage. It is therefore kept for as long as a
+     * new reader would wait, and the followers fail if the outage lasts longer.
+     */
+    private void onFailure(StreamReader from, @Nullable Throwable failure) {
+        if (over || !(failure instanceof StreamException.Unavailable)) {
+            end(rollback(failure));
+            return;
+        }
+        Futures.whenDone(
+                stream.tail(),
+                loop,
+                (tail, stillFailing) -> loop.run(() -> {
+                    if (stillFailing instanceof StreamException.Unavailable) {
+                        end(stillFailing);
+                    } else if (!over) {
+                        read(from);
+                    }
+                }));
+    }
+
+    /** A metadata restore can also undo the seal, and lose the records that are kept. */
+    private void checkSealedLater(StreamReader from) {
+        loop.schedule(SEALED_CHECK.toNanos(), () -> {
+            if (over) {
+                return;
+            }
+            Futures.whenDone(
+                    from.next(1, 1, Duration.ZERO),
+                    loop,
+                    (records, failure) -> loop.run(() -> {
+                        if (records != null && records.isEmpty() && records.endOfStream()) {
+                            checkSealedLater(from);
+                        } else {
+                            end(rollback(failure));
+                        }
+                    }));
+        });
+    }
+
+    private static @Nullable Throwable rollback(@Nullable Throwable failure) {
+        return failure instanceof StreamException.DataLost lost && lost.rolledBack() ? lost : null;
     }
 
     private void add(Records records) {
@@ -121,10 +182,13 @@ final class SharedTail {
         return dropped;
     }
 
-    private void end(Consumer<SharedTail> onEnd) {
+    private void end(@Nullable Throwable failure) {
         if (!over) {
+            if (failure != null) {
+                onEnd.failed(failure);
+            }
             close();
-            onEnd.accept(this);
+            onEnd.ended();
         }
     }
 

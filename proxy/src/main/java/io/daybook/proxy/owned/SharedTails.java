@@ -35,9 +35,33 @@ public final class SharedTails {
     }
 
     /** A stream with followers; the tail is null while none could be had. */
-    private static final class Followed {
+    final class Followed implements SharedTail.EndListener {
+        private final String key;
         private @Nullable SharedTail tail;
+        private @Nullable Throwable failure;
         private int followers;
+
+        private Followed(String key) {
+            this.key = key;
+        }
+
+        /** Returns why these followers cannot continue, or null. Later followers of the stream are not affected. */
+        @Nullable
+        Throwable failure() {
+            return failure;
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            failure = cause;
+            streams.remove(key, this);
+        }
+
+        @Override
+        public void ended() {
+            tail = null;
+            metrics.tails.add(-1);
+        }
     }
 
     /** Reads as {@link Namespace#openReader} does, for somebody who means to follow the stream. */
@@ -66,34 +90,32 @@ public final class SharedTails {
         return stored ? id + " stored" : id.toString();
     }
 
-    void join(StreamId id, boolean stored) {
-        streams.computeIfAbsent(key(id, stored), none -> new Followed()).followers++;
+    Followed join(StreamId id, boolean stored) {
+        Followed followed = streams.computeIfAbsent(key(id, stored), Followed::new);
+        followed.followers++;
         metrics.followers.add(1);
+        return followed;
     }
 
-    void leave(StreamId id, boolean stored) {
+    void leave(Followed followed) {
         metrics.followers.add(-1);
-        Followed followed = streams.get(key(id, stored));
-        if (followed != null && --followed.followers == 0) {
-            streams.remove(key(id, stored));
-            if (followed.tail != null) {
-                followed.tail.close();
+        if (--followed.followers == 0) {
+            streams.remove(followed.key, followed);
+            SharedTail tail = followed.tail;
+            if (tail != null) {
+                tail.close();
                 metrics.tails.add(-1);
             }
         }
     }
 
     /** The newest records of a stream that somebody has joined. */
-    SharedTail tail(LogStream stream, boolean stored) {
-        Followed followed = streams.computeIfAbsent(key(stream.id(), stored), none -> new Followed());
+    SharedTail tail(Followed followed, LogStream stream, boolean stored) {
         SharedTail known = followed.tail;
         if (known != null) {
             return known;
         }
-        SharedTail made = new SharedTail(stream, stored, loop, this::kept, ended -> {
-            followed.tail = null;
-            metrics.tails.add(-1);
-        });
+        SharedTail made = new SharedTail(stream, stored, loop, this::kept, followed);
         metrics.tails.add(1);
         followed.tail = made;
         return made;

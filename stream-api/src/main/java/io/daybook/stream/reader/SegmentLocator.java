@@ -24,6 +24,11 @@ final class SegmentLocator {
         }
     }
 
+    /** Forgets which segments have ended, because their numbers can be used again. */
+    void reset() {
+        exhausted.clear();
+    }
+
     /** The segment to read {@code offset} from, or null if none is known yet. */
     @Nullable
     SegmentInfo locate(StreamMetadata record, long offset) {

@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> Public methods are safe from any thread; the rest belongs to the stream's loop.
  *
  * <p><b>Failure.</b> What can pass (a bookie away, a ledger gone since its segment was empty) is tried again until {@code stallCheck * stallLimit} have
- * passed without progress. Corrupt and DataLost stay.
+ * passed without progress. Corrupt and DataLost stay. A reader whose position a metadata restore has made
+ * meaningless ends with DataLost; see {@link ReadHistory}.
  */
 final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFollower.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(TailingReader.class);
@@ -48,6 +49,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     private final LedgerAhead ahead;
     private final Loop loop;
     private final SegmentLocator locator = new SegmentLocator();
+    private final ReadHistory history;
     private final ReadAhead readAhead;
     private final RecordFollower follower;
     private final ReaderMetrics metrics;
@@ -84,6 +86,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         this.ahead = new LedgerAhead(ledgers, loop);
         this.loop = loop;
         this.metrics = metrics;
+        this.history = new ReadHistory(record);
         this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics);
         this.follower = new RecordFollower(records, loop, config.stallCheck(), record, this);
         this.progressNanos = loop.clock().nanos();
@@ -364,6 +367,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
 
     @Override
     public void onReady() {
+        if (reading != null) {
+            history.fetched(reading, readAhead.position());
+        }
         progressNanos = loop.clock().nanos();
         pauseNanos = PAUSE_NANOS_MIN;
         fruitless = 0;
@@ -454,8 +460,21 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         if (newer.state() == LifeState.DELETING) {
             fail(new StreamException.Deleted(
                     Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(newer.name())));
-        } else {
-            advance();
+            return;
+        }
+        switch (history.update(newer, readAhead.position())) {
+            case CONTINUED -> advance();
+            case LOST_AHEAD -> {
+                leave();
+                ahead.close();
+                locator.reset();
+                advance();
+            }
+            case LOST_BEHIND ->
+                end(new StreamException.DataLost(
+                        "stream %s has lost records before offset %d, as after a metadata restore, and their offsets can be used again; discard this reader's position and open a new reader"
+                                .formatted(newer.name(), readAhead.position()),
+                        true));
         }
     }
 

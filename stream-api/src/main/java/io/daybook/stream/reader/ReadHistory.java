@@ -1,0 +1,72 @@
+package io.daybook.stream.reader;
+
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers which segments a reader's position rests on. After a metadata restore, the same offsets can belong to other
+ * records, so a reader that continued would skip them. Belongs to the reader's loop.
+ */
+final class ReadHistory {
+
+    /** How a version of the stream's metadata relates to the previous one. */
+    enum Change {
+        /** It lacks nothing. */
+        CONTINUED,
+        /** It has lost segments, but none before the reader's position. */
+        LOST_AHEAD,
+        /** It has lost records before the reader's position. */
+        LOST_BEHIND
+    }
+
+    private StreamMetadata known;
+    private @Nullable SegmentInfo lastFetched;
+    private long fetchedEnd;
+
+    ReadHistory(StreamMetadata known) {
+        this.known = known;
+    }
+
+    /** Notes that {@code segment} held the records just before offset {@code end}. */
+    void fetched(SegmentInfo segment, long end) {
+        lastFetched = segment;
+        fetchedEnd = end;
+    }
+
+    /** Compares {@code newer}, which was read after all earlier versions, with the previous one, and remembers it. */
+    Change update(StreamMetadata newer, long position) {
+        StreamMetadata before = known;
+        known = newer;
+        if (lacksFetchedRecords(newer)) {
+            return Change.LOST_BEHIND;
+        }
+        for (SegmentInfo segment : before.segments()) {
+            if (isLost(segment, newer)) {
+                boolean entered = segment.state() != SegmentInfo.State.NEXT && segment.startOffset() < position;
+                boolean followsTruncated = segment.equals(before.segments().get(0)) && newer.head() < before.head();
+                return entered || followsTruncated ? Change.LOST_BEHIND : Change.LOST_AHEAD;
+            }
+        }
+        return newer.nextSeq() < before.nextSeq() ? Change.LOST_AHEAD : Change.CONTINUED;
+    }
+
+    /** A segment with records leaves the metadata only by truncation, and never ends before a committed record. */
+    private boolean lacksFetchedRecords(StreamMetadata newer) {
+        SegmentInfo segment = lastFetched;
+        if (segment == null) {
+            return false;
+        }
+        SegmentInfo now = newer.segment(segment.seq());
+        return isLost(segment, newer)
+                || (now == null ? newer.head() < fetchedEnd : now.ended() && now.endOffset() < fetchedEnd);
+    }
+
+    /** Returns whether the segment's number is unused or belongs to another segment. A rewrite changes only its ledger. */
+    private static boolean isLost(SegmentInfo segment, StreamMetadata newer) {
+        SegmentInfo now = newer.segment(segment.seq());
+        return now == null
+                ? segment.seq() >= newer.nextSeq()
+                : now.epoch() != segment.epoch() || now.createdMillis() != segment.createdMillis();
+    }
+}
