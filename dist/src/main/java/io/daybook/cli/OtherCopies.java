@@ -66,7 +66,7 @@ final class OtherCopies {
     }
 
     /** Prints the entries that {@code search} finds, and returns the number of ledgers that have any. */
-    private static int search(
+    static int search(
             RepairAccess access,
             List<LedgerId> ledgers,
             Function<LedgerId, Promise<List<OnlyCopies>>> search,

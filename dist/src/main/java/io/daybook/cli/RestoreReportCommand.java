@@ -1,14 +1,20 @@
 package io.daybook.cli;
 
+import io.daybook.bookie.repair.UnassignedCopies;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** {@code daybook cluster restore-report}: lists the ledgers that restored metadata does not account for. */
 @Command(
@@ -19,6 +25,11 @@ import picocli.CommandLine.Command;
         },
         footer = {"", "Example: daybook cluster restore-report"})
 final class RestoreReportCommand extends OnCluster {
+    @Option(
+            names = "--repair",
+            description =
+                    "assign ledgers to the bookies that have unassigned copies, where their own bookies lack entries")
+    private boolean repair;
 
     @Override
     int run(Connection connection) {
@@ -28,9 +39,28 @@ final class RestoreReportCommand extends OnCluster {
             System.err.println("garbage collection is not stopped: no bookie has detected restored metadata");
             return ExitCode.OK;
         }
+        if (repair) {
+            reassign(connection, reports);
+        }
         System.err.println("the metadata was restored from a backup, and garbage collection is stopped;"
                 + " salvage what you need, then run 'daybook cluster resume-gc'");
         return ExitCode.PROBLEMS;
+    }
+
+    private static void reassign(Connection connection, List<Versioned<RestoreReport>> reports) {
+        try (RepairAccess access = connection.repairs()) {
+            UnassignedCopies copies = new UnassignedCopies(access);
+            SortedMap<LedgerId, List<BookieId>> holders = copies.holders(
+                            reports.stream().map(Versioned::value).toList())
+                    .join();
+            int changed = 0;
+            for (Map.Entry<LedgerId, List<BookieId>> each : holders.entrySet()) {
+                changed += copies.reassign(each.getKey(), each.getValue()).join() ? 1 : 0;
+            }
+            System.err.printf(
+                    "assigned %d ledgers to the bookies that have their entries; 'daybook cluster resume-gc --dry-run' lists the entries that are still at risk%n",
+                    changed);
+        }
     }
 
     /** Returns the reports, or null if garbage collection is not stopped. */

@@ -1,22 +1,33 @@
 package io.daybook.cli;
 
 import io.daybook.base.seam.MetaException;
+import io.daybook.bookie.repair.UnassignedCopies;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
 import java.util.List;
+import java.util.SortedMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code daybook cluster resume-gc}: resumes garbage collection after a metadata restore. */
 @Command(
         name = "resume-gc",
         description =
-                "Resumes the garbage collection that bookies stopped after ZooKeeper was restored from a backup. They then delete the ledgers that 'cluster restore-report' lists.",
+                "Resumes the garbage collection that bookies stopped after ZooKeeper was restored from a backup. They then delete the ledgers that 'cluster restore-report' lists. Exits with 6 if that would delete the last copy of an entry of an existing ledger.",
         footer = {"", "Example: daybook cluster resume-gc --dry-run"})
 final class ResumeGcCommand extends OnCluster {
     @Mixin
     private final ConfirmOptions confirm = new ConfirmOptions();
+
+    @Option(
+            names = "--accept-data-loss",
+            description = "resume even if unassigned copies are the last ones of their entries")
+    private boolean acceptDataLoss;
 
     @Override
     int run(Connection connection) {
@@ -27,6 +38,7 @@ final class ResumeGcCommand extends OnCluster {
             return ExitCode.OK;
         }
         reports.forEach(report -> requireComplete(connection, report.value()));
+        verifyUnassigned(connection, reports);
         long copies =
                 reports.stream().mapToLong(report -> report.value().count()).sum();
         if (confirm.proceed("resume garbage collection and delete %d ledger copies".formatted(copies))) {
@@ -49,6 +61,33 @@ final class ResumeGcCommand extends OnCluster {
                     "bookie %s is still comparing its ledgers with the metadata; retry when 'daybook cluster restore-report' lists them"
                             .formatted(report.bookie()));
         }
+    }
+
+    /** Lists the entries that only unassigned copies have, and fails unless their loss is accepted. */
+    private void verifyUnassigned(Connection connection, List<Versioned<RestoreReport>> reports) {
+        int failed;
+        try (RepairAccess access = connection.repairs()) {
+            UnassignedCopies copies = new UnassignedCopies(access);
+            SortedMap<LedgerId, List<BookieId>> holders = copies.holders(
+                            reports.stream().map(Versioned::value).toList())
+                    .join();
+            failed = OtherCopies.search(
+                    access,
+                    List.copyOf(holders.keySet()),
+                    ledger -> copies.lastCopies(ledger, holders.getOrDefault(ledger, List.of())),
+                    output);
+        }
+        if (failed == 0) {
+            return;
+        }
+        String problem = "garbage collection may delete the last copies of entries of %d ledgers".formatted(failed);
+        if (!acceptDataLoss) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    problem
+                            + "; start the bookies that do not answer and run 'daybook cluster restore-report --repair', or give the entries up with --accept-data-loss");
+        }
+        System.err.println(problem);
     }
 
     private static void resume(Connection connection, List<Versioned<RestoreReport>> reports) {

@@ -107,6 +107,34 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void refusesToResumeCollectionWhileAnUnassignedCopyMayBeTheLastOne() {
+        // The bookie that reports the ledger is down, so the entries that it has of the open ledger are unknown.
+        String ledger =
+                feed("a\n", "ledger", "append", "--no-close").fine(0).text().strip();
+        try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
+            RestoreReports reports = new RestoreReports(connection.store(), connection.layout());
+            BookieId down = new BookieId("down");
+            SortedMap<RestoreReport.Reason, LedgerRanges> unassigned = new TreeMap<>();
+            unassigned.put(RestoreReport.Reason.UNASSIGNED, new LedgerRanges(1, ledger));
+            reports.stopCollection(down, connection.loop()).join();
+            reports.publish(new RestoreReport(down, true, unassigned), connection.loop())
+                    .join();
+
+            for (String mode : List.of("--dry-run", "--yes")) {
+                Ran refused = run("cluster", "resume-gc", mode);
+                assertThat(refused.code()).isEqualTo(ExitCode.REFUSED);
+                assertThat(refused.err()).contains("--accept-data-loss");
+                assertThat(refused.text()).containsPattern(ledger + " +0 .*the ledger is open");
+            }
+            assertThat(run("cluster", "restore-report", "--repair").err()).contains("assigned 0 ledgers");
+
+            await().until(() ->
+                    run("cluster", "resume-gc", "--yes", "--accept-data-loss").code() == ExitCode.OK);
+            assertThat(reports.collectionStopped(connection.loop()).join()).isFalse();
+        }
+    }
+
+    @Test
     void tellsABookieToTakeNoNewEntries() {
         String bookie = cluster.id(0).value();
 

@@ -71,6 +71,12 @@ public final class DamagedEntries {
         return record.withCustom(custom);
     }
 
+    /** Returns {@code record} without any note of lost entries. */
+    public static LedgerMetadata cleared(LedgerMetadata record) {
+        Map<String, byte[]> custom = new TreeMap<>(record.custom());
+        return custom.remove(KEY) == null ? record : record.withCustom(custom);
+    }
+
     private static byte[] encode(SortedMap<Long, Long> ranges) {
         TreeMap<Long, Long> joined = new TreeMap<>();
         ranges.forEach((first, last) -> {

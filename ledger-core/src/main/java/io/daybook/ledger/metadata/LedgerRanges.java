@@ -1,6 +1,9 @@
 package io.daybook.ledger.metadata;
 
+import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
 
 /**
  * A set of ledger ids in a form for people, such as {@code 3-7,12}.
@@ -27,5 +30,24 @@ public record LedgerRanges(long count, String text) {
             }
         }
         return new LedgerRanges(sorted.length, next < sorted.length ? text + ",..." : text.toString());
+    }
+
+    /** Returns a test for the ids in this set. If the text is truncated, all ids after the listed ones pass too. */
+    public LongPredicate mayContain() {
+        TreeMap<Long, Long> lastByFirst = new TreeMap<>();
+        long last = -1;
+        for (String range : text.split(",", -1)) {
+            if (range.equals("...")) {
+                lastByFirst.put(last + 1, Long.MAX_VALUE);
+            } else if (!range.isEmpty()) {
+                int dash = range.indexOf('-');
+                last = Long.parseLong(range.substring(dash + 1));
+                lastByFirst.put(dash < 0 ? last : Long.parseLong(range.substring(0, dash)), last);
+            }
+        }
+        return id -> {
+            Map.Entry<Long, Long> range = lastByFirst.floorEntry(id);
+            return range != null && id <= range.getValue();
+        };
     }
 }

@@ -1,0 +1,113 @@
+package io.daybook.bookie.repair;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.bookie.repair.CopyAudit.OnlyCopies;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.CasOutcome;
+import io.daybook.ledger.metadata.LedgerRanges;
+import io.daybook.ledger.metadata.LedgersByBookie;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.session.ClientLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The copies on bookies that restored metadata does not list for their ledger. They are the last copies if the restore
+ * has undone a move and the old bookies have deleted theirs.
+ *
+ * <p>Thread safety: all methods may be called from any thread. Promises complete on the loop of the access.
+ */
+public final class UnassignedCopies {
+    private static final Logger LOG = LoggerFactory.getLogger(UnassignedCopies.class);
+
+    private final ClientLoop client;
+    private final Loop loop;
+
+    public UnassignedCopies(RepairAccess access) {
+        this.client = access.home();
+        this.loop = client.loop();
+    }
+
+    /**
+     * Returns, by ledger, the bookies that may have an unassigned copy. A report that is incomplete or truncated counts
+     * for every ledger that it does not rule out.
+     */
+    public Promise<SortedMap<LedgerId, List<BookieId>>> holders(List<RestoreReport> reports) {
+        return Async.on(loop, () -> client.metadata().list(loop)).thenApply(ledgers -> {
+            SortedMap<LedgerId, List<BookieId>> holders = new TreeMap<>();
+            for (RestoreReport report : reports) {
+                LongPredicate mayHold = mayHold(report);
+                for (long ledger : ledgers) {
+                    if (mayHold.test(ledger)) {
+                        holders.computeIfAbsent(new LedgerId(ledger), first -> new ArrayList<>())
+                                .add(report.bookie());
+                    }
+                }
+            }
+            return holders;
+        });
+    }
+
+    /** Finds the entries that the ledger's own bookies do not return, and that {@code holders} have or may have. */
+    public Promise<List<OnlyCopies>> lastCopies(LedgerId ledger, List<BookieId> holders) {
+        return Async.on(loop, () -> client.metadata().readLinearizable(ledger, loop))
+                .thenCompose(metadata -> metadata == null
+                        ? loop.completed(List.<OnlyCopies>of())
+                        : search(ledger, metadata.value(), holders).lastCopies());
+    }
+
+    /**
+     * Puts {@code holders} in the place of bookies that lack entries, in each sealed fragment where a holder returns all
+     * entries of that place intact. Copies no data.
+     *
+     * @return a promise of whether the metadata was changed
+     */
+    public Promise<Boolean> reassign(LedgerId ledger, List<BookieId> holders) {
+        return Async.on(loop, () -> client.metadata().readLinearizable(ledger, loop))
+                .thenCompose(before -> before == null
+                        ? loop.completed(false)
+                        : search(ledger, before.value(), holders)
+                                .reassigned()
+                                .thenCompose(next -> next == null
+                                        ? loop.completed(false)
+                                        : write(ledger, next, before.version(), holders)));
+    }
+
+    private Promise<Boolean> write(LedgerId ledger, LedgerMetadata next, int version, List<BookieId> holders) {
+        return client.metadata().compareAndSet(ledger, next, version, loop).thenCompose(outcome -> {
+            if (outcome instanceof CasOutcome.Applied) {
+                LOG.info(
+                        "assigned a ledger to the bookies that have it: ledger={} fragments={}",
+                        ledger,
+                        next.fragments());
+                return loop.completed(true);
+            }
+            return reassign(ledger, holders);
+        });
+    }
+
+    private UnassignedSearch search(LedgerId ledger, LedgerMetadata metadata, List<BookieId> holders) {
+        List<BookieId> unassigned = holders.stream()
+                .filter(bookie -> !LedgersByBookie.names(metadata, bookie))
+                .toList();
+        return new UnassignedSearch(client, ledger, metadata, unassigned);
+    }
+
+    private static LongPredicate mayHold(RestoreReport report) {
+        if (!report.complete()) {
+            return ledger -> true;
+        }
+        LedgerRanges unassigned = report.ledgers().get(RestoreReport.Reason.UNASSIGNED);
+        return unassigned == null ? ledger -> false : unassigned.mayContain();
+    }
+}
