@@ -59,6 +59,11 @@ public final class RunningProxies implements AutoCloseable {
         return url;
     }
 
+    /** The namespace that the proxies serve. */
+    public NamespaceConfig namespace() {
+        return namespace;
+    }
+
     /** The rules of the proxies, of which one must have been started. */
     public AccessStore access() {
         return Objects.requireNonNull(access, "no proxy was started");

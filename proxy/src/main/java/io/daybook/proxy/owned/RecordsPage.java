@@ -90,7 +90,7 @@ public record RecordsPage(Records records, long next, long tail) {
             LogStream stream, StartPosition start, ReaderOptions options, int limit, Duration wait) {
         return stream.openReader(start, options)
                 .thenCompose(reader -> stream.tail()
-                        .thenCompose(tail -> new Reading(reader, tail, wait).more(limit, BYTES_MAX))
+                        .thenCompose(tail -> new Reading(reader, tail, wait).read(limit))
                         .whenComplete((page, failure) -> reader.close()));
     }
 
@@ -109,7 +109,21 @@ public record RecordsPage(Records records, long next, long tail) {
             this.wait = wait;
         }
 
-        CompletableFuture<RecordsPage> more(int limit, long bytes) {
+        /** A page ends before damage, which the request for the next page then reports. */
+        CompletableFuture<RecordsPage> read(int limit) {
+            return more(limit, BYTES_MAX)
+                    .exceptionallyCompose(
+                            failure -> isDamageAhead(Futures.cause(failure)) && !(found.isEmpty() && batches.isEmpty())
+                                    ? CompletableFuture.completedFuture(page(false))
+                                    : CompletableFuture.failedFuture(failure));
+        }
+
+        private static boolean isDamageAhead(Throwable failure) {
+            return failure instanceof StreamException.Corrupt
+                    || (failure instanceof StreamException.DataLost lost && !lost.rolledBack());
+        }
+
+        private CompletableFuture<RecordsPage> more(int limit, long bytes) {
             boolean waits = found.isEmpty() && batches.isEmpty() && !wait.isZero();
             if (limit == 0 || bytes <= 0 || reader.offset() >= tail && !waits) {
                 return CompletableFuture.completedFuture(page(false));

@@ -2,9 +2,19 @@ package io.daybook.proxy.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.Cluster;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.SharedCluster;
+import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.RunningProxies;
 import io.daybook.proxy.client.ProxyCalls;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamWriter;
 import java.io.BufferedReader;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -268,5 +278,26 @@ class HttpApiTest {
                 .allMatch(response ->
                         response.statusCode() == 400 && response.body().contains("'ID'"));
         assertThat(send("GET", url + "/misspelt?ID=123", "").body()).contains("\"head\":0,\"tail\":1,\"sealed\":false");
+    }
+
+    @Test
+    void aPageEndsBeforeADeletedLedgerAndTheNextOneFails() throws Exception {
+        try (Cluster cluster =
+                        Cluster.open(SharedCluster.uri(), ClientConfig.DEFAULT).join();
+                LedgerClient ledgers = cluster.openLedgers().join();
+                Namespace namespace =
+                        Namespaces.open(proxies.namespace(), cluster, ledgers).join()) {
+            namespace.create("holed").join();
+            for (String value : List.of("a", "b", "c")) {
+                StreamWriter writer = namespace.openWriter("holed").join();
+                writer.append(LogRecord.of(value)).join();
+                writer.close().join();
+            }
+            long ledger = namespace.describe("holed").join().segments().get(1).ledger();
+            ledgers.delete(new LedgerId(ledger), OpenOptions.DEFAULT).join();
+        }
+
+        assertThat(send("GET", url + "/holed/records", "").body()).contains("\"next\":1,\"tail\":3");
+        assertThat(send("GET", url + "/holed/records?from=1", "").body()).contains("DATA_LOSS", "read on from 2");
     }
 }

@@ -50,6 +50,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     private final Loop loop;
     private final SegmentLocator locator = new SegmentLocator();
     private final ReadHistory history;
+    private final DeletedLedgers deletedLedgers;
     private final ReadAhead readAhead;
     private final RecordFollower follower;
     private final ReaderMetrics metrics;
@@ -87,6 +88,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         this.loop = loop;
         this.metrics = metrics;
         this.history = new ReadHistory(record);
+        this.deletedLedgers = new DeletedLedgers(records, loop, config.stallCheck());
         this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics);
         this.follower = new RecordFollower(records, loop, config.stallCheck(), record, this);
         this.progressNanos = loop.clock().nanos();
@@ -349,6 +351,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
                         if (cursor != null) {
                             cursor.close();
                         }
+                    } else if (failed instanceof LedgerException.NoSuchLedger && deletedLedgers.confirmLoss(segment)) {
+                        skip(
+                                segment.endOffset(),
+                                Gap.Reason.LOST,
+                                new StreamException.DataLost(
+                                        "stream %s has lost its records from offset %d on, because ledger %s no longer exists; read on from %d"
+                                                .formatted(name(), position, segment.ledger(), segment.endOffset())));
                     } else if (cursor == null) {
                         leave();
                         recover(failed);

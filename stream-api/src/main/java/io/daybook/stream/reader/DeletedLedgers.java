@@ -1,0 +1,51 @@
+package io.daybook.stream.reader;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerId;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamRecords;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether the missing ledger of a closed segment means lost records. Truncation and rewrites remove a ledger
+ * from the stream's metadata before they delete it, so it is lost only if a read that starts afterwards still lists it.
+ * Belongs to the reader's loop.
+ */
+final class DeletedLedgers {
+    private static final Logger LOG = LoggerFactory.getLogger(DeletedLedgers.class);
+
+    private final StreamRecords records;
+    private final Loop loop;
+    private final Duration timeout;
+    private @Nullable LedgerId stillListed;
+
+    DeletedLedgers(StreamRecords records, Loop loop, Duration timeout) {
+        this.records = records;
+        this.loop = loop;
+        this.timeout = timeout;
+    }
+
+    /** Notes that the ledger of {@code segment} was not found. Returns true if it is lost, false to try again. */
+    boolean confirmLoss(SegmentInfo segment) {
+        if (segment.state() != SegmentInfo.State.CLOSED) {
+            return false; // it may be empty, and its writer may replace it
+        }
+        if (segment.ledger().equals(stillListed)) {
+            return true;
+        }
+        records.read(Deadline.after(loop.clock(), timeout))
+                .onComplete(
+                        metadata -> {
+                            SegmentInfo listed = metadata.segment(segment.seq());
+                            stillListed = listed != null && listed.ledger().equals(segment.ledger())
+                                    ? segment.ledger()
+                                    : null;
+                        },
+                        failure -> LOG.debug("cannot check ledger {}: {}", segment.ledger(), failure.getMessage()));
+        return false;
+    }
+}
