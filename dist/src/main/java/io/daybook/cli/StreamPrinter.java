@@ -40,13 +40,19 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
         StartPosition position = from;
         Supplier<LogStream> stream = resolvedOnce(namespace);
         boolean interrupted = false;
-        while (true) {
-            try (StreamReader reader = stream.get().openReader(position).join()) {
-                if (interrupted) {
-                    interrupted = false;
-                    System.err.println("the cluster answers again; going on at offset " + reader.offset());
-                }
-                while (true) {
+        StreamReader reader = null;
+        try {
+            while (true) {
+                try {
+                    if (reader == null) {
+                        reader = stream.get().openReader(position).join();
+                    } else if (interrupted) {
+                        stream.get().tail().join();
+                    }
+                    if (interrupted) {
+                        interrupted = false;
+                        System.err.println("the cluster answers again; going on at offset " + reader.offset());
+                    }
                     position = StartPosition.offset(reader.offset());
                     Records records = reader.next().join();
                     records.forEach(record -> print(out, record));
@@ -54,18 +60,27 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
                     if (records.endOfStream()) {
                         return ExitCode.OK;
                     }
+                } catch (CompletionException e) {
+                    if (!(Futures.cause(e) instanceof StreamException problem) || !worthWaiting(problem.advice())) {
+                        throw e;
+                    }
+                    // A reader is kept if possible: a new one cannot tell that the metadata was restored meanwhile.
+                    if (reader != null && problem.advice() != Advice.RETRY) {
+                        reader.close();
+                        reader = null;
+                    }
+                    if (!interrupted) {
+                        interrupted = true;
+                        System.err.println(problem.getMessage() + "; waiting for it to come back");
+                    }
+                    new CompletableFuture<@Nullable Void>()
+                            .completeOnTimeout(null, RETRY_MILLIS, TimeUnit.MILLISECONDS)
+                            .join();
                 }
-            } catch (CompletionException e) {
-                if (!(Futures.cause(e) instanceof StreamException problem) || !worthWaiting(problem.advice())) {
-                    throw e;
-                }
-                if (!interrupted) {
-                    interrupted = true;
-                    System.err.println(problem.getMessage() + "; waiting for it to come back");
-                }
-                new CompletableFuture<@Nullable Void>()
-                        .completeOnTimeout(null, RETRY_MILLIS, TimeUnit.MILLISECONDS)
-                        .join();
+            }
+        } finally {
+            if (reader != null) {
+                reader.close();
             }
         }
     }
