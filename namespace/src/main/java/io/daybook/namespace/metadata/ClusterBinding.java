@@ -112,7 +112,7 @@ public final class ClusterBinding {
         return owner(primary).thenCompose(owner -> {
             if (owner == null && verdict == Verdict.UNDECIDED) {
                 throw new StreamException.Invalid(
-                        "cannot tell whether the namespace at %s belongs to the cluster at %s, because several clusters share this ZooKeeper; run 'daybook cluster bind' with the cluster that it belongs to, or choose another --stream-root"
+                        "cannot determine whether the namespace at %s belongs to the cluster at %s, because several clusters share this ZooKeeper; run 'daybook cluster bind' with the cluster that it belongs to, or choose another --stream-root"
                                 .formatted(primary.root(), cluster.root()));
             }
             return clusterId.equals(owner) ? loop.completed(primary) : useSeparatePath();

@@ -110,7 +110,7 @@ public final class RecordDeletion {
     }
 
     /**
-     * Without a fence, a live writer would go on acknowledging appends to the lost segment until it next renews its lease.
+     * Without a fence, a live writer would acknowledge appends to the lost segment until it next renews its lease.
      * The recovery usually fails, because force-close is meant for segments whose bookies are gone. The bookies that are
      * still reachable are fenced all the same.
      */

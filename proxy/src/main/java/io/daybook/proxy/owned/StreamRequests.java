@@ -60,7 +60,7 @@ public final class StreamRequests {
                 .thenCompose(stream -> stream.configure(current -> {
                     if (!current.equals(before) && !current.equals(after)) {
                         throw new StreamException.Invalid(
-                                "somebody else has just changed how stream %s is kept; look at it again"
+                                "another request has changed the configuration of stream %s; read it again and retry"
                                         .formatted(name));
                     }
                     return after;
