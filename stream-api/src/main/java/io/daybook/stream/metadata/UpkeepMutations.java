@@ -216,7 +216,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                     return super.refusal(record);
                 }
                 return new StreamException.Invalid(
-                        "somebody else has just changed how stream %s is kept; look at it again"
+                        "another request has changed the configuration of stream %s; read it again and retry"
                                 .formatted(record.name()));
             }
         };
