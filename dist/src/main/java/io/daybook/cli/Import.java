@@ -34,6 +34,7 @@ final class Import implements AutoCloseable {
     private long stored;
     private long uncertain;
     private boolean acknowledgedLost;
+    private boolean streamDeleted;
     private long lastStoredLine;
     private long firstFailedLine = Long.MAX_VALUE;
     private @Nullable Throwable firstFailure;
@@ -76,6 +77,7 @@ final class Import implements AutoCloseable {
     synchronized void noteLoss(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             acknowledgedLost |= cause instanceof StreamException.DataLost;
+            streamDeleted |= cause instanceof StreamException.Deleted;
         }
     }
 
@@ -134,6 +136,9 @@ final class Import implements AutoCloseable {
 
     /** Says at which line of the input to resume. */
     synchronized String describeResume() {
+        if (streamDeleted) {
+            return "they are gone with the stream, so an import into a new stream starts at line 1";
+        }
         if (acknowledgedLost) {
             return "read the stream to find the last record that remains, and resume after its line";
         }

@@ -77,4 +77,13 @@ class ImportTest {
         assertThat(job.describeStored("records", "stream s")).doesNotContain("stored 1");
         assertThat(job.describeResume()).doesNotContain("line 2").contains("last record");
     }
+
+    @Test
+    void anImportIntoAStreamThatNoLongerExistsStartsAgainAtTheFirstLine() throws InterruptedException {
+        job.append(1, 1, () -> CompletableFuture.completedFuture(null));
+
+        job.fail(new StreamException.Deleted(Outcome.UNKNOWN, "deleted"));
+
+        assertThat(job.describeResume()).contains("line 1");
+    }
 }
