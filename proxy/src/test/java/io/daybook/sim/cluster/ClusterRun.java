@@ -129,7 +129,12 @@ final class ClusterRun {
                 operator.delete(name);
                 operator.create(name);
             }
-            case 3 -> operator.rename(name, other);
+            case 3 -> {
+                operator.rename(name, other);
+                if (random.flip()) {
+                    operator.create(name);
+                }
+            }
             case 4 -> operator.truncate(name);
             case 5 -> operator.limitRetention(name);
             default -> operator.recoverOpenSegment(name);
