@@ -1,10 +1,15 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  * MetaException} or {@link MalformedMetadataException}.
  */
 public final class Heartbeats {
+    /** Longer than the interval between the heartbeats of an idle bookie. */
+    private static final Duration WAIT_MAX = Duration.ofSeconds(8);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final int AWAITED_MAX = 16;
     private static final String LINEAGE = "lineage";
     private static final String SEQUENCE = "sequence";
     private static final String HIGHEST_LEDGER = "highest-ledger";
@@ -26,6 +36,7 @@ public final class Heartbeats {
     private final MetaStore store;
     private final SettledWrites writes;
     private final String parent;
+    private final String registry;
 
     /**
      * One value of a bookie's counter.
@@ -40,6 +51,7 @@ public final class Heartbeats {
         this.store = store;
         this.writes = new SettledWrites(store);
         this.parent = layout.ownRoot() + "/heartbeats";
+        this.registry = layout.root() + "/available";
     }
 
     /** Reads the last heartbeat linearizably. Completes with null if there is none. */
@@ -73,6 +85,37 @@ public final class Heartbeats {
                                 path(bookie), data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop));
         return write.thenApply(outcome ->
                 outcome instanceof WriteOutcome.Applied applied ? new Versioned<>(next, applied.version()) : null);
+    }
+
+    /**
+     * Waits until each writable bookie that has a heartbeat has written another one. If the metadata was restored, those
+     * bookies have then advanced the ledger ids. Stops waiting after {@link #WAIT_MAX}, as a bookie may be down.
+     */
+    Promise<Void> awaitNext(Loop loop) {
+        Deadline deadline = Deadline.after(loop.clock(), WAIT_MAX);
+        return store.children(registry, loop).thenCompose(names -> {
+            List<String> paths = (names == null ? List.<String>of() : names)
+                    .stream()
+                            .limit(AWAITED_MAX)
+                            .map(name -> parent + "/" + name)
+                            .toList();
+            return Async.forEach(
+                    loop,
+                    paths,
+                    AWAITED_MAX,
+                    path -> store.get(path, loop)
+                            .thenCompose(node -> node == null
+                                    ? loop.<Void>completed(null)
+                                    : awaitChange(path, node.version(), deadline, loop)));
+        });
+    }
+
+    private Promise<Void> awaitChange(String path, int version, Deadline deadline, Loop loop) {
+        return Async.delay(loop, POLL_INTERVAL)
+                .thenCompose(waited -> store.get(path, loop))
+                .thenCompose(node -> node == null || node.version() > version || deadline.expired(loop.clock())
+                        ? loop.<Void>completed(null)
+                        : awaitChange(path, version, deadline, loop));
     }
 
     private String path(BookieId bookie) {

@@ -46,6 +46,8 @@ public final class LedgerIdGenerator {
 
     private final AtomicLong highestIssued = new AtomicLong(-1);
 
+    private final Heartbeats heartbeats;
+    private volatile long trustedSession;
     private volatile boolean beyondShort;
 
     /** The first short id that was drawn after {@code idgen-long} was last found missing; -1 before that. */
@@ -55,12 +57,14 @@ public final class LedgerIdGenerator {
         this.store = store;
         this.writes = new SettledWrites(store);
         this.layout = layout;
+        this.heartbeats = new Heartbeats(store, layout);
+        this.trustedSession = store.sessionId();
     }
 
     /** The next id. */
     public Promise<LedgerId> next(Loop loop) {
         long floor = highestIssued.get();
-        return Async.on(loop, () -> draw(loop))
+        return Async.on(loop, () -> drawInTrustedSession(loop))
                 .thenCompose(id -> id.value() > floor
                         ? loop.completed(id)
                         : advancePast(floor, loop).thenCompose(advanced -> drawUncached(loop)))
@@ -86,6 +90,19 @@ public final class LedgerIdGenerator {
         return writes.ensure(highPath(high), loop)
                 .thenCompose(created -> skipShort(highest, SKIPPED_BESIDE_LONG_IDS, loop))
                 .thenApply(skipped -> high << 32);
+    }
+
+    /**
+     * A restore ends every session, and the backup still lists the bookies as registered. In a new session, the bookies
+     * therefore get the time to advance the ids before one is used.
+     */
+    private Promise<LedgerId> drawInTrustedSession(Loop loop) {
+        long session = store.sessionId();
+        Promise<Void> trusted = session == trustedSession
+                ? loop.completed(null)
+                : heartbeats.awaitNext(loop).thenRun(() -> trustedSession = session);
+        return trusted.thenCompose(done -> draw(loop))
+                .thenCompose(id -> store.sessionId() == session ? loop.completed(id) : drawInTrustedSession(loop));
     }
 
     private Promise<Long> skipShort(long highest, long margin, Loop loop) {

@@ -3,6 +3,7 @@ package io.daybook.ledger.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
@@ -45,6 +46,26 @@ final class RestoredLedgersTest {
             assertThat(id).isGreaterThan(last);
             last = id;
         }
+    }
+
+    @Test
+    void aGeneratorWaitsForTheBookiesAfterItsSessionHasEnded() {
+        init("hierarchical");
+        BookieId bookie = new BookieId("b1");
+        Heartbeats heartbeats = new Heartbeats(node.metaStore(), cluster);
+        world.await(node.metaStore().ensure("/ledgers/available/b1", loop));
+        var inBackup = world.await(heartbeats.write(bookie, new Heartbeats.Heartbeat(1, 1, -1), null, loop));
+        LedgerIdGenerator survivor = generator();
+        SimMetadata.Backup backup = world.metadata().backup();
+        long lost = next(generator());
+        restore(backup);
+
+        Promise<LedgerId> drawn = survivor.next(loop);
+        world.runFor(Duration.ofSeconds(1));
+        world.await(generator().advancePast(lost, loop));
+        world.await(heartbeats.write(bookie, new Heartbeats.Heartbeat(1, 3, lost), inBackup, loop));
+
+        assertThat(world.await(drawn).value()).isGreaterThan(lost);
     }
 
     @Test

@@ -100,7 +100,9 @@ final class ClusterRun {
         for (long steps = random.between(1, 5); steps > 0; steps--) {
             step(Duration.ofSeconds(5));
         }
-        if (!restore.isRecent()) {
+        world.runFor(MetadataRestore.BACKUP_AGE_MIN);
+        // The procedure starts new writers after the bookies, so no proxy may be starting during the restore.
+        if (!restore.isRecent() || cluster.proxies().stream().anyMatch(proxy -> proxy.streams() == null)) {
             return;
         }
         startImporters("second");

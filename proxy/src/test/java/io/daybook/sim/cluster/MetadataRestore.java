@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Backs up the metadata store, restores it later, and checks what the bookies do with the data that it forgot. */
 final class MetadataRestore {
+    /** Bookies are only certain to notice a restore that loses one of their heartbeats. */
+    static final Duration BACKUP_AGE_MIN = Duration.ofSeconds(6);
+
     private static final Duration OUTAGE = Duration.ofSeconds(6);
 
     private final SimCluster cluster;
