@@ -3,8 +3,10 @@ package io.daybook.sim.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.namespace.Namespace;
 import io.daybook.sim.SimMetadata;
+import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -94,5 +96,27 @@ final class RestoredStreamRecordsTest {
                 .hasMessageContaining("offsets 1 to 2 are lost")
                 .hasMessageNotContaining("force-close")
                 .hasCauseInstanceOf(StreamException.DataLost.class);
+    }
+
+    @Test
+    void aWriterStopsIfTheEndOfItsPreviousSegmentIsLost() {
+        Namespace namespace = world.process("a");
+        world.await(namespace.create(
+                "s",
+                StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE)));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        world.await(writer.append(LogRecord.of("x".repeat(60_000))));
+        world.world.runFor(Duration.ofSeconds(5));
+        assertThat(world.await(namespace.describe("s")).segments()).hasSize(2);
+        SimMetadata.Backup backup = world.world.metadata().backup();
+        world.await(writer.roll());
+        world.await(writer.append(LogRecord.of("in the prepared segment")));
+        world.world.runFor(Duration.ofSeconds(5));
+
+        world.world.metadata().restore(backup);
+        world.world.runFor(Duration.ofMinutes(3));
+
+        assertThat(writer.closed()).isDone();
+        assertThat(catchThrowable(() -> world.await(writer.closed()))).hasMessageContaining("segment 1 is open");
     }
 }

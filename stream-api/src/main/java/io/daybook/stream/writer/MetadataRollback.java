@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param segment the number of the first lost segment
  * @param startOffset its first offset, or {@link SegmentInfo#UNKNOWN} if it was only prepared
+ * @param onlyItsEnd whether all segments are still listed, and this one has merely become open again
  */
-record MetadataRollback(long segment, long startOffset) {
+record MetadataRollback(long segment, long startOffset, boolean onlyItsEnd) {
 
     /** Returns what {@code current} has lost, or null for nothing. Its read must have started after {@code known}. */
     static @Nullable MetadataRollback between(StreamMetadata known, StreamMetadata current) {
@@ -21,7 +22,13 @@ record MetadataRollback(long segment, long startOffset) {
                     ? segment.seq() >= current.nextSeq()
                     : now.epoch() != segment.epoch() || now.createdMillis() != segment.createdMillis();
             if (lost) {
-                return new MetadataRollback(segment.seq(), segment.startOffset());
+                return new MetadataRollback(segment.seq(), segment.startOffset(), false);
+            }
+        }
+        for (SegmentInfo segment : known.segments()) {
+            SegmentInfo now = current.segment(segment.seq());
+            if (now != null && segment.ended() && !now.ended()) {
+                return new MetadataRollback(segment.seq(), segment.startOffset(), true);
             }
         }
         return null;

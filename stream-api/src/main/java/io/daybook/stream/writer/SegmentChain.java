@@ -240,7 +240,7 @@ final class SegmentChain implements OwnerLease.Listener {
     public void onRenewed() {
         SegmentWriter segment = current;
         if (segment != null && isIdle(segment)) {
-            ledgers.findFence(segment.ledger().ledger())
+            ledgers.findFence(segment.ledger())
                     .onComplete(
                             fence -> failIfIdle(segment, fence),
                             failure -> LOG.debug(
@@ -626,6 +626,14 @@ final class SegmentChain implements OwnerLease.Listener {
 
     @Override
     public void onRolledBack(MetadataRollback rollback) {
+        if (rollback.onlyItsEnd()) {
+            // No record is lost: the next owner or the janitor recovers all segments that have not ended.
+            giveUp(
+                    "the metadata went back to an earlier state, as after a restore, in which segment %d is open"
+                            .formatted(rollback.segment()),
+                    null);
+            return;
+        }
         // Appends continue in a prepared segment before the metadata has its first offset.
         long from = current != null && current.ending().seq() == rollback.segment()
                 ? current.ending().startOffset()

@@ -7,6 +7,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
+import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
@@ -219,16 +220,27 @@ public final class SegmentLedgers {
      * Checks whether another process has recovered or deleted a ledger. An idle writer would otherwise notice that only
      * at its next append.
      *
-     * @return a promise with the failure that an append would meet, or with null if the ledger is open
+     * @return a promise with the failure that an append would meet, or with null if the ledger is as its writer knows it
      */
-    Promise<@Nullable LedgerException> findFence(LedgerId ledger) {
-        return loop.adopt(env.ledgers().metadata(ledger))
-                .<@Nullable LedgerException>thenApply(metadata -> metadata.state() == LedgerState.OPEN
-                        ? null
-                        : new LedgerException.Fenced(
-                                LedgerException.Outcome.NOT_APPLIED,
-                                "ledger %s was fenced by another process".formatted(ledger)))
+    Promise<@Nullable LedgerException> findFence(LedgerWriter writer) {
+        Fragment before = writer.metadata().lastFragment();
+        return loop.adopt(env.ledgers().metadata(writer.ledger()))
+                .<@Nullable LedgerException>thenApply(stored -> {
+                    if (stored.state() != LedgerState.OPEN) {
+                        return fenced(writer, "was fenced by another process");
+                    }
+                    // After a restore from a backup, the metadata may name bookies that the writer has replaced.
+                    Fragment last = stored.lastFragment();
+                    return last.equals(before) || last.equals(writer.metadata().lastFragment())
+                            ? null
+                            : fenced(writer, "has other bookies in its metadata than its writer uses");
+                })
                 .recover(LedgerException.NoSuchLedger.class, deleted -> deleted);
+    }
+
+    private static LedgerException fenced(LedgerWriter writer, String reason) {
+        return new LedgerException.Fenced(
+                LedgerException.Outcome.NOT_APPLIED, "ledger %s %s".formatted(writer.ledger(), reason));
     }
 
     /** Whether an operation on a ledger of this writer failed because another process fenced or deleted the ledger. */
