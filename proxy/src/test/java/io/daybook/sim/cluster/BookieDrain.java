@@ -16,6 +16,12 @@ import org.jspecify.annotations.Nullable;
 final class BookieDrain {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
+    /**
+     * A client that has not yet seen the bookie become read-only can still create a ledger on it. In production,
+     * {@code bookie decommission} finds such a ledger.
+     */
+    private static final int EMPTY_POLLS = 10;
+
     private final SimCluster cluster;
     private final ClusterBookie bookie;
     private final SimNode node;
@@ -24,6 +30,7 @@ final class BookieDrain {
     private final PeriodicTask polls;
     private @Nullable RepairAccess access;
     private Drain.@Nullable Left left;
+    private int emptyPolls;
 
     /** Starts the drain. {@code whenEmpty} runs once no ledger names the bookie. */
     BookieDrain(SimCluster cluster, ClusterBookie bookie, Runnable whenEmpty) {
@@ -47,7 +54,8 @@ final class BookieDrain {
                         .thenCompose(ordered -> new Drain(opened, bookie.id()).step(false)))
                 .thenAccept(found -> {
                     left = found;
-                    if (found.ledgers() == 0 && found.certain()) {
+                    emptyPolls = found.ledgers() == 0 && found.certain() ? emptyPolls + 1 : 0;
+                    if (emptyPolls == EMPTY_POLLS) {
                         polls.close();
                         Objects.requireNonNull(access).close();
                         whenEmpty.run();

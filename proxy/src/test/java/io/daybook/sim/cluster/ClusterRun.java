@@ -65,6 +65,9 @@ final class ClusterRun {
             step(Duration.ofSeconds(20));
         }
         faults.end();
+        if (restored != null) {
+            restartProxies();
+        }
         checkRecovery();
         checkAppends();
         if (restored != null) {
@@ -149,6 +152,14 @@ final class ClusterRun {
 
     private Importer importer(String name) {
         return Objects.requireNonNull(importers.get(name));
+    }
+
+    /** A step of the restore procedure: the backup may name a proxy as the owner of a stream that it has released. */
+    private void restartProxies() {
+        for (ClusterProxy proxy : cluster.proxies()) {
+            proxy.node().kill();
+            proxy.node().restart();
+        }
     }
 
     /** Checks what must happen without any new append: writers are idle or dead. */
