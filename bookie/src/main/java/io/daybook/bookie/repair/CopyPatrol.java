@@ -26,6 +26,7 @@ import org.slf4j.event.Level;
 final class CopyPatrol {
     private static final Logger LOG = LoggerFactory.getLogger(CopyPatrol.class);
     private static final Duration ROUND = Duration.ofDays(7);
+    private static final Duration RETRY_BACKOFF = Duration.ofMinutes(5);
     private static final Duration BETWEEN_LEDGERS = Duration.ofMillis(20);
 
     private final CopyAudit audit;
@@ -36,6 +37,7 @@ final class CopyPatrol {
     private LedgerSet complete = new LedgerSet();
     private long roundStartNanos;
     private boolean active;
+    private boolean retryScheduled;
     private boolean allowed;
     private boolean closed;
 
@@ -80,6 +82,18 @@ final class CopyPatrol {
         closed = true;
     }
 
+    /** A bookie can fail to respond once without any change of the registry, as on a connection that has broken. */
+    private void retryLater(LedgerId ledger) {
+        inconclusive.add(ledger.value());
+        if (!retryScheduled) {
+            retryScheduled = true;
+            loop.schedule(RETRY_BACKOFF.toNanos(), () -> {
+                retryScheduled = false;
+                retryInconclusive();
+            });
+        }
+    }
+
     private void checkNext() {
         if (active || closed || !allowed || pending.isEmpty()) {
             return;
@@ -90,7 +104,7 @@ final class CopyPatrol {
         check(ledger)
                 .exceptionally(failure -> {
                     LOG.debug("ledger={} its copies cannot be checked now: {}", ledger, failure.getMessage());
-                    inconclusive.add(ledger.value());
+                    retryLater(ledger);
                     return null;
                 })
                 .thenCompose(done -> Async.delay(loop, BETWEEN_LEDGERS))
@@ -109,7 +123,7 @@ final class CopyPatrol {
                 return loop.completed(null);
             }
             if (copies.incomplete().isEmpty()) {
-                inconclusive.add(ledger.value());
+                retryLater(ledger);
                 return loop.completed(null);
             }
             // A suspect bookie has already logged its loss.

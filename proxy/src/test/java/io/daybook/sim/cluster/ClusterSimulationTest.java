@@ -26,6 +26,12 @@ class ClusterSimulationTest {
     }
 
     @Test
+    @Tag("long")
+    void thePatrolChecksALedgerAgainAfterABookieDidNotRespond() {
+        assertPasses(9_000_156, 1);
+    }
+
+    @Test
     void aRunRepeatsItself() {
         ClusterScenario scenario = new ClusterScenario();
         Options options = new Options(0, false);
