@@ -402,6 +402,11 @@ public final class OwnedStreams implements AutoCloseable {
                     return Opening.writer(stream, gone, self);
                 });
         onLoop(opened, (writer, refusal) -> {
+            if (refusal instanceof StreamException.Owned other
+                    && other.owner().address().equals(self)) {
+                // The writer is still cached under an earlier name, because the check after the rename missed it.
+                checkNames();
+            }
             probation.tried(target.name(), owned.id, refusal);
             known(target.name(), owned, writer, refusal);
         });

@@ -32,6 +32,11 @@ class ClusterSimulationTest {
     }
 
     @Test
+    void aProxyReleasesAWriterThatItHasCachedUnderAnEarlierName() {
+        assertPasses(11_000_389, 1);
+    }
+
+    @Test
     void aRunRepeatsItself() {
         ClusterScenario scenario = new ClusterScenario();
         Options options = new Options(0, false);
