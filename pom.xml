@@ -25,6 +25,9 @@
     <module>namespace</module>
     <module>admin</module>
     <module>testkit</module>
+    <module>proxy/protocol</module>
+    <module>proxy/client</module>
+    <module>proxy/server</module>
     <module>proxy</module>
     <module>benchmarks</module>
     <module>tutorials</module>
@@ -57,6 +60,7 @@
     <snappy.version>1.1.10.8</snappy.version>
     <jctools.version>4.0.7</jctools.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <nimbus.version>10.11.1</nimbus.version>
     <armeria.version>1.35.0</armeria.version>
     <grpc.version>1.83.0</grpc.version>
     <!-- gRPC, Guava and protobuf-java-util ask for different versions of these three -->
@@ -178,6 +182,21 @@
       <dependency>
         <groupId>io.daybook</groupId>
         <artifactId>daybook-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-client-unshaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -320,6 +339,11 @@
         <groupId>org.jctools</groupId>
         <artifactId>jctools-core</artifactId>
         <version>${jctools.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>

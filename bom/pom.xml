@@ -47,6 +47,21 @@
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-client-unshaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
         <artifactId>daybook-proxy</artifactId>
         <version>${project.version}</version>
       </dependency>

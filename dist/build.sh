@@ -39,7 +39,7 @@ stale() {
     if [ "${1:-}" = simulate ]; then parts="src"; else parts="src/main"; fi
     changed=$(cd "$root" && {
         find pom.xml .mvn -newer "$stamp" -print
-        for module in */pom.xml; do
+        for module in */pom.xml */*/pom.xml; do
             module=${module%/pom.xml}
             [ ! -d "$module/$parts" ] || find "$module/pom.xml" "$module/$parts" -newer "$stamp" -print
         done

@@ -10,59 +10,16 @@
 
   <artifactId>daybook-proxy</artifactId>
   <name>Daybook proxy</name>
-  <description>Many small clients in front of streams</description>
+  <description>The proxy server together with its Java client. This module has the tests of both.</description>
 
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>
-      <artifactId>daybook-namespace</artifactId>
+      <artifactId>daybook-proxy-server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
-      <artifactId>daybook-admin</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.linecorp.armeria</groupId>
-      <artifactId>armeria</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.linecorp.armeria</groupId>
-      <artifactId>armeria-grpc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-stub</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-protobuf</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-    </dependency>
-    <!-- The libraries of armeria-grpc, up to the test dependencies. Our BOM imports do not reach applications, which
-         would get older versions. The project in consumer/ checks the result. -->
-    <dependency>
-      <groupId>com.google.guava</groupId>
-      <artifactId>guava</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-services</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java-util</artifactId>
-      <scope>runtime</scope>
+      <artifactId>daybook-proxy-client-unshaded</artifactId>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
@@ -106,20 +63,6 @@
             </goals>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>io.github.ascopes</groupId>
-        <artifactId>protobuf-maven-plugin</artifactId>
-        <configuration>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
-              <groupId>io.grpc</groupId>
-              <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.version}</version>
-              <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -364,7 +364,7 @@ final class ArchitectureTest {
     @ArchTest
     static void everyPackageHasANote(JavaClasses ignored) throws IOException, URISyntaxException {
         Path root = moduleOf(ownTestClasses()).getParent();
-        try (Stream<Path> modules = Files.list(root)) {
+        try (Stream<Path> modules = Files.walk(root, 2)) {
             for (Path sources :
                     modules.map(module -> module.resolve("src/main/java")).toList()) {
                 if (!Files.isDirectory(sources)) {

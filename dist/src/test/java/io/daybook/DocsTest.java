@@ -216,8 +216,10 @@ final class DocsTest {
         Map<String, TreeSet<String>> classes = new TreeMap<>();
         for (Path file : sources("src/main/java")) {
             String name = file.getFileName().toString().replace(".java", "");
-            Path module = ROOT.resolve(ROOT.relativize(file).getName(0)).resolve("src/main/java");
-            String inPackage = module.relativize(file.getParent()).toString().replace('/', '.');
+            String inPackage = file.getParent()
+                    .toString()
+                    .replaceFirst(".*/src/main/java/", "")
+                    .replace('/', '.');
             classes.computeIfAbsent(name, none -> new TreeSet<>()).add(inPackage);
         }
         return classes;
@@ -226,7 +228,7 @@ final class DocsTest {
     /** All Java sources below {@code folder} of every module. */
     private static List<Path> sources(String folder) throws IOException {
         List<Path> files = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(ROOT)) {
+        try (Stream<Path> modules = Files.walk(ROOT, 2)) {
             for (Path module : modules.filter(each -> Files.exists(each.resolve("pom.xml")))
                     .sorted()
                     .toList()) {

@@ -103,7 +103,7 @@ final class EveryLanguageTest {
         while (!Files.exists(root.resolve("docs")) || !Files.exists(root.resolve("pom.xml"))) {
             root = root.getParent();
         }
-        try (Stream<Path> modules = Files.list(root)) {
+        try (Stream<Path> modules = Files.walk(root, 2)) {
             return modules.map(module -> module.resolve("src/main/java"))
                     .filter(Files::exists)
                     .flatMap(EveryLanguageTest::javaFiles)

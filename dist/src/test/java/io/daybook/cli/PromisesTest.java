@@ -204,7 +204,7 @@ final class PromisesTest {
 
     private static String source(Class<?> type) throws IOException {
         String file = "src/main/java/" + type.getName().replace('.', '/') + ".java";
-        try (Stream<Path> modules = Files.list(Path.of(".."))) {
+        try (Stream<Path> modules = Files.walk(Path.of(".."), 2)) {
             return Files.readString(modules.map(module -> module.resolve(file))
                     .filter(Files::exists)
                     .findFirst()

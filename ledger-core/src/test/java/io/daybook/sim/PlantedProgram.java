@@ -143,7 +143,7 @@ public final class PlantedProgram extends ClassLoader {
 
     private static Path find(Path tree, String type) {
         List<Path> found = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(tree)) {
+        try (Stream<Path> modules = Files.walk(tree, 2)) {
             for (Path source : modules.map(module -> module.resolve("src"))
                     .filter(Files::isDirectory)
                     .toList()) {

@@ -11,7 +11,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.RunningProxies;
-import io.daybook.proxy.client.ProxyCalls;
+import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamWriter;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.proxy.owned.Balancer.Load;
 import io.daybook.proxy.owned.Balancer.Move;
+import io.daybook.proxy.wire.ProxyState;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

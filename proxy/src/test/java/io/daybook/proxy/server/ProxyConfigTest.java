@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.seam.HostPort;
-import io.daybook.proxy.client.ProxyCalls;
 import io.daybook.proxy.owned.Limits;
+import io.daybook.proxy.peer.ProxyCalls;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.proxy.owned.ProxyState;
+import io.daybook.proxy.wire.ProxyState;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.StreamException;

@@ -1,0 +1,5 @@
+/** Checks of the networking library that the application provides. */
+@NullMarked
+package io.daybook.base.net;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,96 @@
+package io.daybook.proxy.client;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.client.Peers.Peer;
+import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.UnaryCall;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
+
+/**
+ * One call that changes a stream and may be sent to several proxies. A proxy that did not respond can still apply the
+ * request, at any later time, so every request must be harmless as a duplicate.
+ *
+ * <p>Thread safety: safe from any thread.
+ */
+final class RetriedChange<T> {
+    /** No name has this version, so a proxy responds with the current one and changes nothing. */
+    private static final long UNKNOWN_VERSION = -1;
+
+    private static final int CONFLICTS_MAX = 100;
+
+    private final Peers peers;
+    private final Predicate<Throwable> followsRename;
+    private volatile boolean inDoubt;
+
+    /** Creates a change. {@code followsRename} tells whether a failure has given the request a new stream name. */
+    RetriedChange(Peers peers, Predicate<Throwable> followsRename) {
+        this.peers = peers;
+        this.followsRename = followsRename;
+    }
+
+    /** Whether some attempt ended with an unknown outcome, so that a later one may have met its effect. */
+    boolean inDoubt() {
+        return inDoubt;
+    }
+
+    /** Sends a request that is idempotent because it carries the id of its stream. */
+    CompletableFuture<T> send(BiConsumer<Peer, StreamObserver<T>> call) {
+        return peers.ask(
+                (peer, response) -> UnaryCall.start(call, peer).whenComplete((value, failure) -> {
+                    if (failure == null) {
+                        response.onNext(value);
+                        return;
+                    }
+                    if (Failures.from(failure).outcome() == Outcome.UNKNOWN) {
+                        inDoubt = true;
+                    }
+                    response.onError(failure);
+                }),
+                followsRename);
+    }
+
+    /** Sends a request that another request could undo, on the condition that the stream's name keeps its version. */
+    CompletableFuture<T> sendAtNameVersion(LongFunction<BiConsumer<Peer, StreamObserver<T>>> call) {
+        return sendAgainOnConflict(peers.ask(call.apply(UNKNOWN_VERSION), followsRename), call, CONFLICTS_MAX);
+    }
+
+    private CompletableFuture<T> sendAgainOnConflict(
+            CompletableFuture<T> attempt, LongFunction<BiConsumer<Peer, StreamObserver<T>>> call, int conflictsLeft) {
+        return attempt.exceptionallyCompose(thrown -> {
+            if (!(Futures.cause(thrown) instanceof StreamException.ConditionFailed conflict)) {
+                return CompletableFuture.failedFuture(thrown);
+            }
+            if (inDoubt) {
+                throw unknownOutcome(conflict);
+            }
+            if (conflictsLeft == 0) {
+                throw new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "too many streams are being changed concurrently; retry the request",
+                        conflict);
+            }
+            return sendAgainOnConflict(send(call.apply(conflict.actual())), call, conflictsLeft - 1);
+        });
+    }
+
+    /** Reports a failure as an unknown outcome if an earlier attempt may have been applied, or may still be. */
+    CompletableFuture<T> failure(Throwable thrown) {
+        StreamException failure = Failures.from(thrown);
+        return CompletableFuture.failedFuture(
+                inDoubt && failure.outcome() == Outcome.NOT_APPLIED ? unknownOutcome(failure) : failure);
+    }
+
+    private static StreamException unknownOutcome(StreamException refusal) {
+        return new StreamException.Unavailable(
+                Outcome.UNKNOWN,
+                "a proxy that did not respond may have applied the request, and the retry failed with %s; check the stream before you retry"
+                        .formatted(refusal.code()),
+                refusal);
+    }
+}

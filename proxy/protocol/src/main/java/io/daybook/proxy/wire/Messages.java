@@ -1,0 +1,482 @@
+package io.daybook.proxy.wire;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.daybook.base.config.DataSize;
+import io.daybook.ledger.DigestType;
+import io.daybook.ledger.Replication;
+import io.daybook.proxy.proto.AppendRequest;
+import io.daybook.proxy.proto.AppendResponse;
+import io.daybook.proxy.proto.Attempt;
+import io.daybook.proxy.proto.Config;
+import io.daybook.proxy.proto.Encoded;
+import io.daybook.proxy.proto.Header;
+import io.daybook.proxy.proto.Position;
+import io.daybook.proxy.proto.Producer;
+import io.daybook.proxy.proto.Proxy;
+import io.daybook.proxy.proto.ReadRequest;
+import io.daybook.proxy.proto.ReadResponse;
+import io.daybook.proxy.proto.Record;
+import io.daybook.proxy.proto.ResolveResponse;
+import io.daybook.proxy.proto.Segment;
+import io.daybook.proxy.proto.Stream;
+import io.daybook.proxy.proto.TailResponse;
+import io.daybook.stream.AppendAttempt;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.Codec;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.PositionToken;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.Records;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.TxidMode;
+import io.daybook.stream.record.EncodedBody;
+import io.daybook.stream.record.EncodedRecords;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/** Messages and what they mean, both ways. Arrays of records are shared, not copied, where the library allows it. */
+public final class Messages {
+    private static final int ENCODED_BYTES_MAX = 8 << 20; // once decompressed, as for a request that is not
+
+    private Messages() {}
+
+    // ---- records
+
+    public static Record of(LogRecord record) {
+        Record.Builder message = Record.newBuilder();
+        byte[] value = record.value();
+        if (value != null) {
+            message.setValue(wrap(value));
+        }
+        byte[] key = record.key();
+        if (key != null) {
+            message.setKey(wrap(key));
+        }
+        for (RecordHeader header : record.headers()) {
+            message.addHeaders(Header.newBuilder().setName(wrap(header.name())).setValue(wrap(header.value())));
+        }
+        if (record.txid() != LogRecord.NO_TXID) {
+            message.setTxid(record.txid());
+        }
+        return message.build();
+    }
+
+    private static Record of(ReadRecord record) {
+        return of(record.content()).toBuilder()
+                .setOffset(record.offset())
+                .setTimestamp(record.timestamp())
+                .setTxid(record.txid())
+                .build();
+    }
+
+    private static LogRecord content(Record message) {
+        List<RecordHeader> headers = new ArrayList<>(message.getHeadersCount());
+        for (Header header : message.getHeadersList()) {
+            headers.add(new RecordHeader(
+                    header.getName().toByteArray(), header.getValue().toByteArray()));
+        }
+        return LogRecord.read(
+                message.hasKey() ? message.getKey().toByteArray() : null,
+                headers,
+                message.hasValue() ? message.getValue().toByteArray() : null);
+    }
+
+    /** The records to append. Fails with Invalid if there are none, or they came encoded and a reader could not read them. */
+    public static List<LogRecord> records(AppendRequest request) {
+        if (request.hasEncoded() && request.getRecordsCount() > 0) {
+            throw new StreamException.Invalid("a request has either records or encoded ones; send two requests");
+        }
+        if (request.hasEncoded()) {
+            return encoded(request.getEncoded());
+        }
+        if (request.getRecordsCount() == 0) {
+            throw new StreamException.Invalid("there is no record in the request; send one or more");
+        }
+        List<LogRecord> records = new ArrayList<>(request.getRecordsCount());
+        for (Record message : request.getRecordsList()) {
+            LogRecord record = content(message);
+            records.add(message.hasTxid() ? record.withTxid(message.getTxid()) : record);
+        }
+        return records;
+    }
+
+    private static EncodedRecords encoded(Encoded message) {
+        Codec codec;
+        try {
+            codec = message.getCodec().isEmpty() ? Codec.NONE : Codec.valueOf(message.getCodec());
+        } catch (IllegalArgumentException unknown) {
+            throw new StreamException.Invalid(
+                    "there is no codec '%s'; it is NONE, LZ4 or ZSTD".formatted(message.getCodec()));
+        }
+        boolean txids = message.hasFirstTxid();
+        return EncodedRecords.checked(
+                new EncodedBody(
+                        codec,
+                        message.getBody().toByteArray(),
+                        message.getChecksum(),
+                        message.getCount(),
+                        message.getLength(),
+                        txids ? message.getFirstTxid() : LogRecord.NO_TXID,
+                        txids ? message.getLastTxid() : LogRecord.NO_TXID),
+                ENCODED_BYTES_MAX);
+    }
+
+    private static Encoded of(EncodedBody body) {
+        Encoded.Builder message = Encoded.newBuilder()
+                .setBody(wrap(body.bytes()))
+                .setCodec(body.codec().name())
+                .setChecksum(body.crc())
+                .setCount(body.count())
+                .setLength(body.plainLength());
+        if (body.hasTxids()) {
+            message.setFirstTxid(body.firstTxid()).setLastTxid(body.lastTxid());
+        }
+        return message.build();
+    }
+
+    private static ByteString wrap(byte[] bytes) {
+        return UnsafeByteOperations.unsafeWrap(bytes);
+    }
+
+    public static ReadResponse of(Records records, long next) {
+        ReadResponse.Builder response = ReadResponse.newBuilder().setNext(next).setEnd(records.endOfStream());
+        for (ReadRecord record : records) {
+            response.addRecords(of(record));
+        }
+        for (StoredBatch batch : records.batches()) {
+            response.addBatches(wrap(batch.bytes()));
+        }
+        for (Gap gap : records.gaps()) {
+            response.addGaps(io.daybook.proxy.proto.Gap.newBuilder()
+                    .setFrom(gap.from())
+                    .setTo(gap.to())
+                    .setReason(reason(gap.reason())));
+        }
+        return response.build();
+    }
+
+    /** What came decoded; {@link ReadResponse#getBatchesList} is another matter. */
+    public static Records records(ReadResponse response) {
+        List<ReadRecord> records = new ArrayList<>(response.getRecordsCount());
+        for (Record message : response.getRecordsList()) {
+            records.add(
+                    new ReadRecord(message.getOffset(), message.getTimestamp(), message.getTxid(), content(message)));
+        }
+        List<Gap> gaps = new ArrayList<>();
+        for (io.daybook.proxy.proto.Gap gap : response.getGapsList()) {
+            gaps.add(new Gap(gap.getFrom(), gap.getTo(), reason(gap.getReason())));
+        }
+        return new Records(records, response.getEnd(), gaps);
+    }
+
+    // ---- gaps
+
+    private static io.daybook.proxy.proto.Gap.Reason reason(Gap.Reason reason) {
+        return switch (reason) {
+            case TRUNCATED -> io.daybook.proxy.proto.Gap.Reason.TRUNCATED;
+            case LOST -> io.daybook.proxy.proto.Gap.Reason.LOST;
+            case CORRUPT -> io.daybook.proxy.proto.Gap.Reason.CORRUPT;
+        };
+    }
+
+    private static Gap.Reason reason(io.daybook.proxy.proto.Gap.Reason reason) {
+        return switch (reason) {
+            case TRUNCATED -> Gap.Reason.TRUNCATED;
+            case LOST -> Gap.Reason.LOST;
+            case CORRUPT -> Gap.Reason.CORRUPT;
+            default ->
+                throw new StreamException.Invalid("records are gone for a reason that this version does not know");
+        };
+    }
+
+    public static ReaderOptions skipping(List<io.daybook.proxy.proto.Gap.Reason> reasons) {
+        Set<Gap.Reason> skipped = EnumSet.noneOf(Gap.Reason.class);
+        reasons.forEach(reason -> skipped.add(reason(reason)));
+        return ReaderOptions.DEFAULT.withSkipped(skipped);
+    }
+
+    public static ReaderOptions options(ReadRequest request) {
+        return skipping(request.getSkipList()).withStored(request.getStored());
+    }
+
+    public static List<io.daybook.proxy.proto.Gap.Reason> of(ReaderOptions options) {
+        return options.skipped().stream().map(Messages::reason).toList();
+    }
+
+    // ---- appends
+
+    public static AppendOptions options(AppendRequest request) {
+        AppendOptions options = AppendOptions.DEFAULT;
+        if (request.hasExpectedOffset()) {
+            options = options.withExpectedOffset(request.getExpectedOffset());
+        }
+        if (request.hasFence()) {
+            options = options.withFence(request.getFence());
+        }
+        if (request.hasProducer()) {
+            Producer producer = request.getProducer();
+            long who = producer.hasNumber() ? producer.getNumber() : ProducerSequence.idOf(producer.getName());
+            options = options.withProducer(new ProducerSequence(who, producer.getEpoch(), producer.getSequence()));
+        }
+        return options;
+    }
+
+    /** A request for whatever stream. */
+    public static AppendRequest.Builder append(List<LogRecord> records, AppendOptions options) {
+        AppendRequest.Builder request = of(options);
+        if (records instanceof EncodedRecords encoded) {
+            request.setEncoded(of(encoded.body()));
+        } else {
+            records.forEach(record -> request.addRecords(of(record)));
+        }
+        return request;
+    }
+
+    /** A request without records. */
+    public static AppendRequest.Builder of(AppendOptions options) {
+        AppendRequest.Builder request = AppendRequest.newBuilder();
+        if (options.expectedOffset() != AppendOptions.ANY_OFFSET) {
+            request.setExpectedOffset(options.expectedOffset());
+        }
+        if (options.fence() != AppendOptions.NO_FENCE) {
+            request.setFence(options.fence());
+        }
+        ProducerSequence producer = options.producer();
+        if (producer != null) {
+            request.setProducer(of(producer));
+        }
+        return request;
+    }
+
+    public static Producer of(ProducerSequence producer) {
+        return Producer.newBuilder()
+                .setNumber(producer.producer())
+                .setEpoch(producer.epoch())
+                .setSequence(producer.sequence())
+                .build();
+    }
+
+    public static AppendResponse of(AppendResult result) {
+        return AppendResponse.newBuilder()
+                .setFirstOffset(Math.max(0, result.firstOffset()))
+                .setLastOffset(Math.max(0, result.lastOffset()))
+                .setTimestamp(result.timestamp())
+                .setDuplicate(result.duplicate())
+                .setForgotten(result.firstOffset() < 0)
+                .build();
+    }
+
+    public static TailResponse tail(long offset) {
+        return TailResponse.newBuilder().setTail(offset).build();
+    }
+
+    public static AppendResult result(AppendResponse response) {
+        return new AppendResult(
+                response.getForgotten() ? -1 : response.getFirstOffset(),
+                response.getForgotten() ? -1 : response.getLastOffset(),
+                response.getTimestamp(),
+                response.getDuplicate());
+    }
+
+    /** Converts the optional field {@code name_version} of a request. */
+    public static OptionalLong nameVersion(boolean present, long version) {
+        return present ? OptionalLong.of(version) : OptionalLong.empty();
+    }
+
+    // ---- positions
+
+    public static StartPosition start(Position position) {
+        return switch (position.getAtCase()) {
+            case OFFSET -> StartPosition.offset(position.getOffset());
+            case LAST -> StartPosition.last(position.getLast());
+            case TIME -> StartPosition.time(Instant.ofEpochMilli(position.getTime()));
+            case TXID -> StartPosition.txid(position.getTxid());
+            case CURSOR -> StartPosition.cursor(position.getCursor());
+            case TOKEN -> StartPosition.token(token(position.getToken()));
+            case PLACE, AT_NOT_SET ->
+                position.getPlace() == Position.Place.TAIL ? StartPosition.tail() : StartPosition.head();
+        };
+    }
+
+    private static PositionToken token(String word) {
+        try {
+            return PositionToken.parse(word);
+        } catch (IllegalArgumentException malformed) {
+            throw new StreamException.Invalid(String.valueOf(malformed.getMessage()));
+        }
+    }
+
+    public static ResolveResponse of(PositionToken place) {
+        return ResolveResponse.newBuilder()
+                .setOffset(place.offset())
+                .setToken(place.toString())
+                .build();
+    }
+
+    /** Where an append is, or that it is nowhere. */
+    public static ResolveResponse of(AppendAttempt attempt, Optional<AppendResult> stored) {
+        return stored.map(result -> of(new PositionToken(attempt.stream(), result.firstOffset(), 0, 0)))
+                .orElse(ResolveResponse.newBuilder().setMissing(true).build());
+    }
+
+    public static Attempt of(AppendAttempt attempt) {
+        return Attempt.newBuilder()
+                .setStream(attempt.stream().value())
+                .setEpoch(attempt.epoch())
+                .setFirstOffset(attempt.firstOffset())
+                .setCount(attempt.count())
+                .build();
+    }
+
+    /** Fails with Invalid if no stream has such an id. */
+    public static AppendAttempt attempt(Attempt message) {
+        if (message.getStream() == 0) {
+            throw new StreamException.Invalid("an append is resolved by what its failure said, with the stream's id");
+        }
+        return new AppendAttempt(
+                new StreamId(message.getStream()), message.getEpoch(), message.getFirstOffset(), message.getCount());
+    }
+
+    public static Position of(StartPosition start) {
+        Position.Builder position = Position.newBuilder();
+        return switch (start.kind()) {
+            case HEAD -> position.setPlace(Position.Place.HEAD).build();
+            case TAIL -> position.setPlace(Position.Place.TAIL).build();
+            case OFFSET -> position.setOffset(start.value()).build();
+            case TOKEN -> position.setToken(String.valueOf(start.token())).build();
+            case LAST -> position.setLast(start.value()).build();
+            case TIME -> position.setTime(start.value()).build();
+            case TXID -> position.setTxid(start.value()).build();
+            case CURSOR -> position.setCursor(String.valueOf(start.cursor())).build();
+        };
+    }
+
+    // ---- streams
+
+    public static Stream of(StreamInfo info) {
+        StreamOwner owner = info.owner();
+        Stream.Builder stream = Stream.newBuilder()
+                .setName(info.name())
+                .setId(info.id().value())
+                .setHead(info.head())
+                .setTail(info.tail())
+                .setSealed(info.sealed())
+                .setCreated(info.createdMillis())
+                .setEpoch(info.epoch())
+                .setOwner(owner == null ? "" : owner.address())
+                .setConfig(of(info.config()));
+        for (StreamInfo.Segment segment : info.segments()) {
+            stream.addSegments(Segment.newBuilder()
+                    .setSequence(segment.sequence())
+                    .setLedger(segment.ledger())
+                    .setState(segment.state())
+                    .setStartOffset(segment.startOffset())
+                    .setEndOffset(segment.endOffset())
+                    .setBytes(segment.bytes()));
+        }
+        return stream.build();
+    }
+
+    public static StreamInfo info(Stream stream) {
+        return new StreamInfo(
+                stream.getName(),
+                new StreamId(stream.getId()),
+                config(stream.getConfig()),
+                stream.getCreated(),
+                stream.getEpoch(),
+                stream.getOwner().isEmpty() ? null : new StreamOwner("", stream.getOwner(), 0),
+                stream.getSealed(),
+                stream.getHead(),
+                stream.getTail(),
+                stream.getSegmentsList().stream()
+                        .map(segment -> new StreamInfo.Segment(
+                                segment.getSequence(),
+                                segment.getLedger(),
+                                segment.getState(),
+                                segment.getStartOffset(),
+                                segment.getEndOffset(),
+                                segment.getBytes()))
+                        .toList());
+    }
+
+    public static Config of(StreamConfig config) {
+        Replication replication = config.replication();
+        Retention retention = config.retention();
+        return Config.newBuilder()
+                .setEnsemble(replication.ensemble())
+                .setWriteQuorum(replication.writeQuorum())
+                .setAckQuorum(replication.ackQuorum())
+                .setDigest(config.digestType().name())
+                .setCodec(config.codec().name())
+                .setApplicationTxids(config.txidMode() == TxidMode.APPLICATION)
+                .setInitialOffset(config.initialOffset())
+                .setSegmentSizeMax(config.segmentSizeMax().bytes())
+                .setSegmentAgeMax(config.segmentAgeMax().toMillis())
+                .setRecordSizeMax(config.recordSizeMax().bytes())
+                .setBatchSizeMax(config.batchSizeMax().bytes())
+                .setRetentionAge(retention.ageMax().toMillis())
+                .setRetentionSize(retention.sizeMax().bytes())
+                .setRetentionWaits(retention.unread())
+                .setRetentionWaitsSizeMax(retention.unreadSizeMax().bytes())
+                .setFenceRequired(config.fenceRequired())
+                .build();
+    }
+
+    /** Fails with Invalid if no stream can be kept so. */
+    public static StreamConfig config(Config config) {
+        try {
+            return new StreamConfig(
+                    new Replication(config.getEnsemble(), config.getWriteQuorum(), config.getAckQuorum()),
+                    DigestType.valueOf(config.getDigest()),
+                    Codec.valueOf(config.getCodec()),
+                    config.getApplicationTxids() ? TxidMode.APPLICATION : TxidMode.TIMESTAMP,
+                    config.getInitialOffset(),
+                    DataSize.bytes(config.getSegmentSizeMax()),
+                    Duration.ofMillis(config.getSegmentAgeMax()),
+                    DataSize.bytes(config.getRecordSizeMax()),
+                    DataSize.bytes(config.getBatchSizeMax()),
+                    new Retention(
+                            Duration.ofMillis(config.getRetentionAge()),
+                            DataSize.bytes(config.getRetentionSize()),
+                            config.getRetentionWaits(),
+                            DataSize.bytes(config.getRetentionWaitsSizeMax())),
+                    config.getFenceRequired());
+        } catch (IllegalArgumentException refused) {
+            throw new StreamException.Invalid(String.valueOf(refused.getMessage()));
+        }
+    }
+
+    // ---- proxies
+
+    public static Proxy of(ProxyState state) {
+        return Proxy.newBuilder()
+                .setAddress(state.address())
+                .setStreams(state.streams())
+                .setBytesPerSecond(state.bytesPerSecond())
+                .setDraining(state.draining())
+                .build();
+    }
+
+    public static ProxyState state(Proxy proxy) {
+        return new ProxyState(proxy.getAddress(), proxy.getStreams(), proxy.getBytesPerSecond(), proxy.getDraining());
+    }
+}

@@ -1,0 +1,45 @@
+package io.daybook.proxy.wire;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamOwner;
+import org.jspecify.annotations.Nullable;
+
+/** Decides from a failure whether, and where, a request can be sent again. Clients and proxies share these rules. */
+public final class Redirects {
+    private Redirects() {}
+
+    /** Returns whether the owner of a stream with this address is a proxy. */
+    public static boolean isProxy(String address) {
+        return address.startsWith("http://") || address.startsWith("https://");
+    }
+
+    /** Returns the owner that {@code failure} names, or null. */
+    public static @Nullable StreamOwner owner(StreamException failure) {
+        return failure instanceof StreamException.Owned owned
+                ? owned.owner()
+                : failure instanceof StreamException.OwnershipLost lost ? lost.owner() : null;
+    }
+
+    /**
+     * Returns the URL of the proxy that owns the stream, if {@code thrown} names one and guarantees that nothing was
+     * stored. Otherwise returns the empty string.
+     */
+    public static String proxyBehind(Throwable thrown) {
+        if (!(Futures.cause(thrown) instanceof StreamException failure) || failure.outcome() != Outcome.NOT_APPLIED) {
+            return "";
+        }
+        StreamOwner owner = owner(failure);
+        return owner != null && isProxy(owner.address()) ? owner.address() : "";
+    }
+
+    /** Returns whether the owner raises {@code refusal} only after checking that the append is not a duplicate. */
+    public static boolean restsOnWhatIsStored(StreamException refusal) {
+        return switch (refusal.code()) {
+            case CONDITION_FAILED, TXID_OUT_OF_ORDER, FENCE_REJECTED, PRODUCER_FENCED, UNKNOWN_PRODUCER, SEQUENCE_GAP ->
+                true;
+            default -> false;
+        };
+    }
+}

@@ -1,0 +1,303 @@
+package io.daybook.proxy.server;
+
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.util.BlockingTaskExecutor;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServerPort;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.grpc.GrpcService;
+import io.daybook.admin.HeadLimit;
+import io.daybook.admin.cluster.ClusterApi;
+import io.daybook.base.error.Check;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.seam.TransportException;
+import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.TlsConfig;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.access.AccessStore;
+import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.grpc.AdminService;
+import io.daybook.proxy.grpc.CursorService;
+import io.daybook.proxy.grpc.DataService;
+import io.daybook.proxy.grpc.GuardedCalls;
+import io.daybook.proxy.grpc.ProxyService;
+import io.daybook.proxy.http.HttpApi;
+import io.daybook.proxy.http.Problems;
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.peer.ProxyCalls;
+import io.daybook.proxy.token.TokenKey;
+import io.daybook.proxy.wire.ProxyLinks;
+import io.daybook.proxy.wire.ProxyTls;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.netty.handler.ssl.ClientAuth;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Listens for clients of streams. Its address is known before the namespace is opened in its name; until {@link #serve} it asks clients to come again. */
+public final class ProxyServer implements AutoCloseable {
+    private static final Duration REQUEST_MAX = Duration.ofMinutes(1);
+    private static final Duration HEADERS_MAX = Duration.ofSeconds(10);
+    private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
+    private static final Duration PING = Duration.ofSeconds(10); // whoever does not answer has gone
+    private static final Duration QUIET = Duration.ofMillis(50);
+    private static final Duration DRAINED_MAX = Duration.ofSeconds(20); // what is left then is given back
+    private static final Duration ENDING_MAX = Duration.ofSeconds(2);
+    private static final long LOOK_MILLIS = 1_000; // for tokens that have ended
+    private static final long RELOAD_MILLIS = 5_000; // of keys
+    private static final int REQUEST_BYTES_MAX = 8 << 20;
+    private static final int CONNECTIONS_MAX = 10_000;
+
+    private final ProxyConfig config;
+    private final Server server;
+    private final HostPort address;
+    private final Set<String> calls; // their full names
+    private final Gate gate;
+    private final ProxyLinks links; // to other proxies
+    private final ProxyCalls proxies;
+    private final List<AutoCloseable> watches = new CopyOnWriteArrayList<>();
+    private volatile @Nullable Serving serving;
+    private volatile @Nullable HttpApi api;
+    private volatile @Nullable RequestMetrics requests;
+    private volatile @Nullable ProxyAdmin admin;
+
+    private ProxyServer(ProxyConfig config) {
+        this.config = config;
+        this.gate = new Gate(config.access(), config.tls().clients() != ClientAuth.NONE, SystemClock.INSTANCE);
+        TlsConfig files = config.tls().files();
+        ProxyTls tls = files == null ? null : ProxyTls.open(files);
+        this.links = tls == null ? ProxyLinks.plain(gate::proxyToken) : ProxyLinks.over(tls, gate::proxyToken);
+        this.proxies = new ProxyCalls(links);
+        HostPort bind = config.bind();
+        GrpcService calls = GrpcService.builder()
+                .addServices(
+                        new DataService(this::ready, proxies),
+                        new AdminService(this::ready, proxies),
+                        new CursorService(this::ready),
+                        new ProxyService(this::ready),
+                        ProtoReflectionServiceV1.newInstance())
+                .enableHealthCheckService(true)
+                .intercept(new GuardedCalls(gate))
+                .maxRequestMessageLength(REQUEST_BYTES_MAX)
+                .build();
+        this.calls = calls.services().stream()
+                .flatMap(service -> service.getMethods().stream())
+                .map(method -> method.getMethodDescriptor().getFullMethodName())
+                .collect(Collectors.toUnmodifiableSet());
+        ServerBuilder builder = Server.builder()
+                .requestTimeout(REQUEST_MAX)
+                .idleTimeout(SILENCE_MAX)
+                .pingInterval(PING)
+                .maxRequestLength(REQUEST_BYTES_MAX)
+                .maxNumConnections(CONNECTIONS_MAX)
+                .gracefulShutdownTimeout(QUIET, ENDING_MAX) // for requests that are being answered
+                .disableServerHeader()
+                .errorHandler((context, cause) -> Problems.of(cause))
+                .service(calls, next -> next.decorate(ProxyServer::withoutEnd))
+                .serviceUnder("/", this::answer)
+                .decorator(this::visit);
+        HeadLimit.set(builder, HEADERS_MAX);
+        InetSocketAddress where = new InetSocketAddress(bind.host(), bind.port());
+        if (tls == null) {
+            builder.http(where);
+        } else {
+            builder.https(where);
+            tls.protect(builder, config.tls().clients());
+        }
+        this.server = builder.build();
+        try {
+            server.start().join();
+        } catch (CompletionException e) {
+            links.close();
+            throw new TransportException(
+                    "cannot listen at %s: %s; is the port in use?"
+                            .formatted(bind, Futures.cause(e).getMessage()),
+                    e);
+        }
+        ServerPort port = server.activePort();
+        this.address = new HostPort(
+                config.advertised(),
+                port == null ? bind.port() : port.localAddress().getPort());
+    }
+
+    /** Listens where {@code config} says. */
+    public static ProxyServer listen(ProxyConfig config) {
+        return new ProxyServer(config);
+    }
+
+    /** Under which other processes know it. */
+    public String url() {
+        return links.url(address.toString());
+    }
+
+    /** Where clients find it. */
+    public HostPort address() {
+        return address;
+    }
+
+    /**
+     * Answers operators, too, from now on: health, meters, the console. To be called before the namespace is opened, which publishes where that is.
+     *
+     * @param meters those of the ledger client, and so of all that will be served
+     * @return where operators are answered
+     */
+    public HostPort openAdmin(Metrics meters) {
+        return openAdmin(meters, null);
+    }
+
+    /** As the other; the console shows bookies and ledgers, too, which {@code cluster} answers for. It is closed with this. */
+    public HostPort openAdmin(Metrics meters, @Nullable ClusterApi cluster) {
+        ProxyAdmin opened = ProxyAdmin.open(config.admin(), config.advertised(), meters, cluster, gate.guards());
+        admin = opened;
+        return opened.address();
+    }
+
+    /**
+     * Answers requests from now on.
+     *
+     * @param streams what it serves, opened under {@link #address}; closed with this
+     */
+    public void serve(Namespace streams, Loop loop) {
+        Check.argument(!gate.guards(), "a proxy whose callers show who they are needs rules for them");
+        begin(streams, loop);
+    }
+
+    /**
+     * As the other, with rules for callers who must show who they are.
+     *
+     * @return completes when the rules are known and requests are answered; fails with Unavailable if they cannot be read
+     */
+    public CompletableFuture<Void> serve(Namespace streams, Loop loop, AccessStore access) {
+        if (!gate.guards()) {
+            begin(streams, loop);
+            return CompletableFuture.completedFuture(null);
+        }
+        return access.proxyKey(TokenKey.newSecret())
+                .thenCompose(key -> {
+                    gate.useProxyKey(key);
+                    return access.follow(gate::use);
+                })
+                .thenAccept(watch -> {
+                    watches.add(watch);
+                    // A thread for each: tokens end in time also while keys are slow to read
+                    BlockingTaskExecutor timers = BlockingTaskExecutor.builder()
+                            .numThreads(2)
+                            .threadNamePrefix("db-access")
+                            .build();
+                    timers.scheduleWithFixedDelay(gate::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                    timers.scheduleWithFixedDelay(gate::reload, RELOAD_MILLIS, RELOAD_MILLIS, TimeUnit.MILLISECONDS);
+                    watches.add(timers::shutdown);
+                    begin(streams, loop);
+                });
+    }
+
+    private void begin(Namespace streams, Loop loop) {
+        OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loop);
+        Serving now = new Serving(streams, owned, new SharedTails(streams, loop), loop);
+        requests = new RequestMetrics(streams.metrics(), calls);
+        serving = now;
+        api = new HttpApi(now, gate, links);
+        ProxyAdmin operators = admin;
+        if (operators != null) {
+            operators.serve(new HttpApi(now, Gate.OPEN, links));
+        }
+    }
+
+    /** Where operators are answered; null before {@link #openAdmin}. */
+    public @Nullable HostPort adminAddress() {
+        ProxyAdmin operators = admin;
+        return operators == null ? null : operators.address();
+    }
+
+    /** What it counts, with its writers and readers; nothing before it serves. */
+    public Metrics metrics() {
+        Serving now = serving;
+        return now == null ? new Metrics() : now.namespace().metrics();
+    }
+
+    private Serving ready() {
+        Serving now = serving;
+        if (now == null) {
+            throw notReady();
+        }
+        return now;
+    }
+
+    private static StreamException notReady() {
+        return new StreamException.Unavailable(
+                Outcome.NOT_APPLIED, "this proxy is starting; ask again in a moment", null);
+    }
+
+    private HttpResponse visit(HttpService next, ServiceRequestContext context, HttpRequest request) throws Exception {
+        RequestMetrics meters = requests;
+        if (meters != null) {
+            meters.begins(context, request);
+        }
+        HttpResponse refused = Visitors.refusal(request, config.bind());
+        return refused == null ? next.serve(context, request) : refused;
+    }
+
+    /** Sessions last as long as their callers like. */
+    private static HttpResponse withoutEnd(HttpService next, ServiceRequestContext context, HttpRequest request)
+            throws Exception {
+        String path = context.path();
+        if (path.endsWith("Session") || path.endsWith("/Hold") || path.endsWith("/Watch")) {
+            context.clearRequestTimeout();
+            context.setMaxRequestLength(0);
+        }
+        return next.serve(context, request);
+    }
+
+    private HttpResponse answer(ServiceRequestContext context, HttpRequest request) {
+        HttpApi known = api;
+        return known == null ? Problems.of(notReady()) : known.serve(context, request);
+    }
+
+    /** Hands its streams to other proxies, and then takes no more requests. */
+    @Override
+    public void close() {
+        Serving last = serving;
+        if (last != null) {
+            last.owned()
+                    .drain()
+                    .completeOnTimeout(null, DRAINED_MAX.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+            last.owned().close();
+        }
+        watches.forEach(ProxyServer::end);
+        ProxyAdmin operators = admin;
+        if (operators != null) {
+            operators.close();
+        }
+        server.stop().join();
+        if (last != null) {
+            last.namespace().close();
+        }
+        links.close();
+    }
+
+    private static void end(AutoCloseable watch) {
+        try {
+            watch.close();
+        } catch (Exception impossible) { // it only stops looking
+            throw new IllegalStateException(impossible);
+        }
+    }
+}
