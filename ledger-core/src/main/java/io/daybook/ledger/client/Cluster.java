@@ -6,6 +6,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.net.NettyVersion;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
@@ -59,6 +60,7 @@ public final class Cluster implements AutoCloseable {
      * @return completes on a thread of the cluster's; fails with MetaException, leaving nothing behind, if no store answers
      */
     public static Promise<Cluster> open(MetadataUri uri, ClientConfig config) {
+        NettyVersion.check();
         Objects.requireNonNull(uri, "which cluster? Its metadata URI is null");
         Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
         NettyLoops threads = NettyLoops.start("db-client", 1, SystemClock.INSTANCE);
