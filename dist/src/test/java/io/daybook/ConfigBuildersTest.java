@@ -139,7 +139,9 @@ final class ConfigBuildersTest {
                 pair(
                         NamespaceConfig.DEFAULT,
                         new NamespaceConfig("/root", "name", "address", writer, reader, seconds(1), 4, "localhost:1")),
-                pair(ProxyClientConfig.DEFAULT, new ProxyClientConfig(Path.of("token"), files)),
+                pair(
+                        ProxyClientConfig.DEFAULT,
+                        new ProxyClientConfig(Path.of("token"), files, seconds(1), mib(1), mib(2), seconds(2))),
                 pair(
                         ProxyConfig.DEFAULT,
                         new ProxyConfig(

@@ -5,6 +5,7 @@ import io.daybook.base.config.ConfigTree;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
+import io.daybook.proxy.client.ProxySettings;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.nio.file.Path;
@@ -68,6 +69,13 @@ final class ClientOptions {
         }
         tree.check();
         return new Settings(client, streams, proxies, cluster(tree.settings()));
+    }
+
+    /** Reads the settings for a connection to proxies. The file may also hold settings for direct connections. */
+    ProxyClientConfig readForProxies() {
+        ProxyClientConfig config = read().proxies();
+        ProxySettings.checkApplicable(settings);
+        return config;
     }
 
     /** The metadata URI that {@code settings} name, or null if they leave it to its default. */

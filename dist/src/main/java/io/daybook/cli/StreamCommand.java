@@ -131,8 +131,8 @@ final class StreamCommand extends Group {
             }
             namespace.checkForProxy(metadata);
             check();
-            CompletableFuture<Namespace> connecting = usage(() ->
-                    ProxyClient.connect("daybook://" + proxies, client.read().proxies()));
+            CompletableFuture<Namespace> connecting =
+                    usage(() -> ProxyClient.connect("daybook://" + proxies, client.readForProxies()));
             try (Namespace opened = connecting.join()) {
                 return run(opened);
             }

@@ -407,7 +407,7 @@ class ProxyClientTest {
 
         assertThat(last).isCompleted();
         assertThat(daybook.describe("ended").sealed()).isTrue();
-        assertThat(failure(writer.seal())).isInstanceOf(StreamException.Closed.class);
+        assertThat(failure(writer.seal())).isNull();
     }
 
     @Test

@@ -65,7 +65,8 @@ final class ConfigSources {
 
     /** Problems found so far and every key that nobody asked for. */
     List<String> allProblems() {
-        List<String> all = new ArrayList<>(problems);
+        // Several components may read the same key.
+        List<String> all = new ArrayList<>(problems.stream().distinct().toList());
         unknown(fileValues, all);
         unknown(flags, all);
         unknownVariables(all);

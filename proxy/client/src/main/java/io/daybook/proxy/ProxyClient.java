@@ -7,12 +7,28 @@ import io.daybook.proxy.client.ProxyNamespace;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Connects to streams through proxies: {@code daybook://host:port}, with commas between several. */
+/** Connects to streams through proxies. Addresses have the form {@code daybook://host:port,host:port}. */
 public final class ProxyClient implements NamespaceProvider {
 
-    /** The streams of the cluster in front of which the proxies at {@code uri} are. */
+    /**
+     * Connects in plaintext and without a token. Fails with Unavailable if no proxy responds.
+     *
+     * @param uri the proxies
+     * @throws IllegalArgumentException if {@code uri} is malformed
+     */
     public static CompletableFuture<Namespace> connect(String uri) {
-        return ProxyNamespace.connect(uri).thenApply(namespace -> namespace);
+        return connect(uri, ProxyClientConfig.DEFAULT);
+    }
+
+    /**
+     * Connects with a configuration. Fails with Unavailable if no proxy responds.
+     *
+     * @param uri the proxies
+     * @param config the token, TLS, timeout and batching
+     * @throws IllegalArgumentException if {@code uri} is malformed
+     */
+    public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
+        return ProxyNamespace.connect(uri, config);
     }
 
     @Override
@@ -20,12 +36,7 @@ public final class ProxyClient implements NamespaceProvider {
         return ProxyNamespace.SCHEME;
     }
 
-    /** As the other, with a token, say. */
-    public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
-        return ProxyNamespace.connect(uri, config.links()).thenApply(namespace -> namespace);
-    }
-
-    /** Of {@code settings} those count that {@link ProxyClientConfig} knows; others are those of a cluster's own client. */
+    /** Connects with settings as {@link ProxyClientConfig#of} accepts them. */
     @Override
     public CompletableFuture<Namespace> connect(String uri, Map<?, ?> settings) {
         return connect(uri, ProxyClientConfig.of(settings));

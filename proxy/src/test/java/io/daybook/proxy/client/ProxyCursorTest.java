@@ -1,69 +1,105 @@
 package io.daybook.proxy.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.linecorp.armeria.common.CommonPools;
-import com.linecorp.armeria.server.Server;
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.proto.CursorsGrpc;
 import io.daybook.proxy.wire.Failures;
-import io.daybook.proxy.wire.ProxyLinks;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import io.grpc.stub.StreamObserver;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/** Cursors against a proxy that, like those of earlier releases, reports no lease epoch. */
 class ProxyCursorTest {
+    private static final StreamException STOPPING =
+            new StreamException.Unavailable(Outcome.NOT_APPLIED, "stopping", null);
 
-    /** Fails each call without waiting for a request. */
-    private static final class StoppingProxy extends CursorsGrpc.CursorsImplBase {
+    private final List<CursorRequest> requests = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean failNextRequest = new AtomicBoolean();
+
+    private final ScriptedProxy proxy = new ScriptedProxy(new CursorsGrpc.CursorsImplBase() {
         @Override
-        public StreamObserver<CursorRequest> hold(StreamObserver<CursorResponse> caller) {
-            caller.onError(Failures.of(new StreamException.Unavailable(Outcome.NOT_APPLIED, "stopping", null)));
+        public StreamObserver<CursorRequest> hold(StreamObserver<CursorResponse> client) {
             return new StreamObserver<>() {
                 @Override
-                public void onNext(CursorRequest request) {}
+                public void onNext(CursorRequest request) {
+                    requests.add(request);
+                    if (failNextRequest.getAndSet(false)) {
+                        client.onError(Failures.of(STOPPING));
+                    } else {
+                        client.onNext(CursorResponse.newBuilder()
+                                .setOffset(request.getOffset())
+                                .build());
+                    }
+                }
 
                 @Override
                 public void onError(Throwable failure) {}
 
                 @Override
-                public void onCompleted() {}
+                public void onCompleted() {
+                    client.onCompleted();
+                }
             };
         }
+    });
+
+    @AfterEach
+    void close() {
+        proxy.close();
+    }
+
+    private StreamCursor open(CursorOptions options) {
+        StreamCalls stream = new StreamCalls(proxy.pool(), new StreamId(7), "s");
+        return proxy.call(() -> new ProxyCursor(proxy.pool(), stream, "billing", options).open());
     }
 
     @Test
-    void aCallThatFailsImmediatelyIsUnavailableSoThatAnotherProxyIsTried() {
-        try (Server server = Server.builder()
-                .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                .service(GrpcService.builder().addService(new StoppingProxy()).build())
-                .build()) {
-            server.start().join();
-            Peers peers = new Peers(List.of("http://127.0.0.1:" + server.activeLocalPort()), ProxyLinks.PLAIN);
-            CompletableFuture<Void> callEnded = new CompletableFuture<>();
-            Executor loop = CommonPools.workerGroup().next();
-            Thread caller = Thread.currentThread();
-            Executor stallingTheCaller = task -> {
-                loop.execute(task);
-                if (Thread.currentThread().equals(caller)) {
-                    Awaiting.real(callEnded);
-                }
-            };
-            ProxyCursor cursor = new ProxyCursor(stallingTheCaller, "billing", ended -> callEnded.complete(null));
+    void openingIsRetriedWhenTheProxyIsUnavailable() {
+        failNextRequest.set(true);
 
-            CompletableFuture<StreamCursor> taken = cursor.take(peers.any(), CursorRequest.getDefaultInstance());
+        assertThat(open(CursorOptions.DEFAULT).offset()).isZero();
+        assertThat(requests).hasSize(2);
+    }
 
-            assertThatThrownBy(() -> Awaiting.real(taken)).isInstanceOf(StreamException.Unavailable.class);
-        }
+    @Test
+    void aWaitingCommitIsOneRequestAndCommitsBehindItShareTheNext() {
+        StreamCursor cursor = open(CursorOptions.DEFAULT);
+        requests.clear();
+
+        proxy.call(() -> {
+            List<CompletableFuture<Void>> commits = new ArrayList<>();
+            for (int offset = 1; offset <= 100; offset++) {
+                commits.add(cursor.commit(offset));
+            }
+            return CompletableFuture.allOf(commits.toArray(CompletableFuture<?>[]::new));
+        });
+
+        assertThat(requests).extracting(CursorRequest::getOffset).containsExactly(1L, 100L);
+    }
+
+    @Test
+    void aCursorThatCannotBeResumedIsNotTakenAgain() {
+        StreamCursor cursor = open(CursorOptions.DEFAULT);
+        failNextRequest.set(true);
+
+        assertThatThrownBy(() -> Awaiting.real(cursor.commit(1))).isInstanceOf(StreamException.Unavailable.class);
+        assertThatThrownBy(() -> Awaiting.real(cursor.commit(2)))
+                .isInstanceOf(StreamException.Closed.class)
+                .hasMessageEndingWith("take it again");
+        assertThat(requests).hasSize(2);
     }
 }

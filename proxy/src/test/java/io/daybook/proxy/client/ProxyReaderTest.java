@@ -1,76 +1,111 @@
 package io.daybook.proxy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.linecorp.armeria.common.CommonPools;
-import com.linecorp.armeria.server.Server;
-import com.linecorp.armeria.server.grpc.GrpcService;
+import io.daybook.base.exec.Awaiting;
 import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.wire.Failures;
-import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.grpc.stub.StreamObserver;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ProxyReaderTest {
+    private final Queue<Consumer<StreamObserver<ReadResponse>>> sessions = new ConcurrentLinkedQueue<>();
 
-    /** Its first session ends with the token, and the second one begins with the same. */
-    private static final class OneStream extends DataGrpc.DataImplBase {
-        private final AtomicInteger sessions = new AtomicInteger();
-
+    /** Runs the scripted sessions. Any further one delivers a record. */
+    private final ScriptedProxy proxy = new ScriptedProxy(new DataGrpc.DataImplBase() {
         @Override
-        public void readSession(ReadRequest request, StreamObserver<ReadResponse> caller) {
-            switch (sessions.getAndIncrement()) {
-                case 0 -> {
-                    caller.onNext(ReadResponse.getDefaultInstance());
-                    caller.onError(
-                            Failures.of(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has ended", null)));
-                }
-                case 1 ->
-                    caller.onError(Failures.of(
-                            new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has ended")));
-                default ->
-                    caller.onNext(ReadResponse.newBuilder()
-                            .addRecords(Record.getDefaultInstance())
-                            .setNext(1)
-                            .build());
+        public void readSession(ReadRequest request, StreamObserver<ReadResponse> client) {
+            Consumer<StreamObserver<ReadResponse>> scripted = sessions.poll();
+            if (scripted != null) {
+                scripted.accept(client);
+                return;
             }
+            client.onNext(ReadResponse.getDefaultInstance());
+            client.onNext(ReadResponse.newBuilder()
+                    .addRecords(Record.getDefaultInstance())
+                    .setNext(1)
+                    .build());
         }
+    });
+
+    @AfterEach
+    void close() {
+        proxy.close();
+    }
+
+    private StreamReader open() {
+        StreamCalls stream = new StreamCalls(proxy.pool(), new StreamId(7), "s");
+        return proxy.call(
+                () -> new ProxyReader(proxy.pool(), stream, StartPosition.head(), ReaderOptions.DEFAULT, closed -> {})
+                        .open());
+    }
+
+    private void opensAndFails(StreamException failure) {
+        sessions.add(client -> {
+            client.onNext(ReadResponse.getDefaultInstance());
+            client.onError(Failures.of(failure));
+        });
+    }
+
+    private void rejects(StreamException failure) {
+        sessions.add(client -> client.onError(Failures.of(failure)));
     }
 
     @Test
     void aTokenThatIsRenewedLateCostsNoRead() {
-        Server server = Server.builder()
-                .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                .service(GrpcService.builder().addService(new OneStream()).build())
-                .build();
-        server.start().join();
-        Peers peers = new Peers(List.of("http://127.0.0.1:" + server.activeLocalPort()), ProxyLinks.PLAIN);
-        StreamReader reader = new ProxyReader(
-                        peers,
-                        CommonPools.workerGroup().next(),
-                        "s",
-                        new StreamId(7),
-                        ReaderOptions.DEFAULT,
-                        closed -> {})
-                .open(StartPosition.head())
-                .join();
+        opensAndFails(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has expired", null));
+        rejects(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired"));
 
-        assertThat(reader.next().join().size()).isEqualTo(1);
+        assertThat(Awaiting.real(open().next()).size()).isEqualTo(1);
+    }
 
-        reader.close();
-        server.stop().join();
+    @Test
+    void openingWaitsForAnOverloadedProxy() {
+        rejects(new StreamException.Throttled("busy"));
+        rejects(new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null));
+
+        assertThat(Awaiting.real(open().next()).size()).isEqualTo(1);
+    }
+
+    @Test
+    void aStalledReadIsReportedAndTheNextReadStartsAgain() {
+        opensAndFails(new StreamException.ReadStalled("no bookie responds", null));
+        StreamReader reader = open();
+
+        assertThatThrownBy(() -> Awaiting.real(reader.next())).isInstanceOf(StreamException.ReadStalled.class);
+        assertThat(Awaiting.real(reader.next()).size()).isEqualTo(1);
+    }
+
+    @Test
+    void aReadFailsWithTheAddressWhenTheProxyStaysAway() {
+        sessions.add(client -> client.onNext(ReadResponse.getDefaultInstance()));
+        CompletableFuture<Records> next = open().next();
+        String address = proxy.address().toString();
+        proxy.stopServer();
+
+        Awaiting.until("the read fails", () -> {
+            proxy.advanceClock(Duration.ofMinutes(1));
+            return next.isDone();
+        });
+        assertThatThrownBy(() -> Awaiting.real(next))
+                .isInstanceOf(StreamException.Unavailable.class)
+                .hasMessageContaining(address);
     }
 }

@@ -2,17 +2,13 @@ package io.daybook.proxy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.linecorp.armeria.common.CommonPools;
-import com.linecorp.armeria.server.Server;
-import com.linecorp.armeria.server.grpc.GrpcService;
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Futures;
-import io.daybook.base.time.Clock;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.Producer;
 import io.daybook.proxy.wire.Failures;
-import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
@@ -21,8 +17,6 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.grpc.stub.StreamObserver;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,71 +26,36 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a program is told when sessions end before their appends are answered. */
+/** The results of appends whose sessions fail before they have a response. */
 class ProxyWriterTest {
     private static final StreamInfo INFO =
             new StreamInfo("s", new StreamId(7), StreamConfig.DEFAULT, 0, 1, null, false, 0, 0, List.of());
     private static final StreamException LOST = new StreamException.Unavailable(Outcome.UNKNOWN, "lost", null);
 
-    private static final AtomicLong NANOS = new AtomicLong();
-    private static final OneStream STREAM = new OneStream();
-    private static final Server SERVER = Server.builder()
-            .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .service(GrpcService.builder().addService(STREAM).build())
-            .build();
-    private ProxyWriter writer;
-
-    @BeforeAll
-    static void start() {
-        SERVER.start().join();
-    }
-
-    @AfterAll
-    static void stop() {
-        SERVER.stop().join();
-    }
-
-    @BeforeEach
-    void open() {
-        STREAM.records.clear();
-        Peers peers = new Peers(List.of("http://127.0.0.1:" + SERVER.activeLocalPort()), ProxyLinks.PLAIN);
-        Clock clock = new Clock() {
-            @Override
-            public long nanos() {
-                return NANOS.get();
-            }
-
-            @Override
-            public long millis() {
-                return nanos() / 1_000_000;
-            }
-        };
-        writer = new ProxyWriter(peers, CommonPools.workerGroup().next(), "s", INFO, clock);
-    }
+    private final OneStream stream = new OneStream();
+    private final ScriptedProxy proxy = new ScriptedProxy(stream);
+    private final IdleProducers idleProducers = new IdleProducers();
+    private final ProxyWriter writer = new ProxyWriter(proxy.pool(), idleProducers, INFO);
 
     @AfterEach
     void close() {
-        writer.abort();
+        proxy.close();
     }
 
     /**
      * How a session ends.
      *
-     * @param stored how many appends are stored before, and not answered
-     * @param later how much time has passed then
+     * @param stored how many appends it stores without a response
+     * @param later how far the clock advances
      */
     private record Ending(int stored, StreamException why, Duration later) {}
 
-    /** Stores appends once, by their numbers, but for the sessions that it has to end. */
-    private static final class OneStream extends DataGrpc.DataImplBase {
+    /** Stores each sequence number once, and fails sessions as scripted. */
+    private final class OneStream extends DataGrpc.DataImplBase {
         private final Queue<Ending> endings = new ConcurrentLinkedQueue<>();
         private final Map<Producer, Long> offsets = new ConcurrentHashMap<>();
         private final List<String> records = new CopyOnWriteArrayList<>();
@@ -129,7 +88,7 @@ class ProxyWriterTest {
                     }
                     if (stored == ending.stored()) {
                         over = true;
-                        NANOS.addAndGet(ending.later().toNanos());
+                        proxy.advanceClock(ending.later());
                         caller.onError(Failures.of(ending.why()));
                     }
                 }
@@ -161,8 +120,8 @@ class ProxyWriterTest {
 
     @Test
     void aTokenThatIsRenewedLateCostsNoAppend() {
-        STREAM.endings.add(new Ending(2, LOST, Duration.ZERO));
-        STREAM.endings.add(
+        stream.endings.add(new Ending(2, LOST, Duration.ZERO));
+        stream.endings.add(
                 new Ending(0, new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "ended"), Duration.ZERO));
         CompletableFuture<AppendResult> first = append("a");
         CompletableFuture<AppendResult> second = append("b");
@@ -170,13 +129,13 @@ class ProxyWriterTest {
         assertThat(first.join().firstOffset()).isZero();
         assertThat(second.join().firstOffset()).isEqualTo(1);
         assertThat(append("c").join().firstOffset()).isEqualTo(2);
-        assertThat(STREAM.records).containsExactly("a", "b", "c");
+        assertThat(stream.records).containsExactly("a", "b", "c");
     }
 
     @Test
     void numbersThatTheStreamMayHaveAreNotGivenToOtherAppends() {
-        STREAM.endings.add(new Ending(2, LOST, Duration.ZERO));
-        STREAM.endings.add(new Ending(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
+        stream.endings.add(new Ending(2, LOST, Duration.ZERO));
+        stream.endings.add(new Ending(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
         CompletableFuture<AppendResult> first = append("a");
         CompletableFuture<AppendResult> second = append("b");
 
@@ -184,13 +143,13 @@ class ProxyWriterTest {
         assertThat(failure(second)).hasMessageContaining("denied").hasRootCauseMessage("denied");
         assertThat(append("c").join().firstOffset()).isEqualTo(2);
         assertThat(append("d").join().firstOffset()).isEqualTo(3);
-        assertThat(STREAM.records).containsExactly("a", "b", "c", "d");
+        assertThat(stream.records).containsExactly("a", "b", "c", "d");
     }
 
     @Test
-    void whoWaitsForRoomIsToldWhenAppendsAreRefused() {
+    void rejectedAppendsFreeTheQueue() {
         for (int i = 0; i < 40; i++) {
-            STREAM.endings.add(new Ending(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
+            stream.endings.add(new Ending(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
         }
         List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -203,9 +162,9 @@ class ProxyWriterTest {
     }
 
     @Test
-    void anAppendThatMayBeStoredIsNotSaidToBeMissingWhenPatienceEnds() {
-        STREAM.endings.add(new Ending(2, LOST, Duration.ZERO));
-        STREAM.endings.add(new Ending(
+    void anAppendInDoubtStaysUnknownAfterTheRetryTimeout() {
+        stream.endings.add(new Ending(2, LOST, Duration.ZERO));
+        stream.endings.add(new Ending(
                 0, new StreamException.Unavailable(Outcome.NOT_APPLIED, "nobody has it", null), Duration.ofMinutes(2)));
         CompletableFuture<AppendResult> first = append("a");
         CompletableFuture<AppendResult> second = append("b");
@@ -213,6 +172,66 @@ class ProxyWriterTest {
         assertThat(failure(first).outcome()).isEqualTo(Outcome.UNKNOWN);
         assertThat(failure(second).outcome()).isEqualTo(Outcome.UNKNOWN);
         assertThat(append("c").join().firstOffset()).isEqualTo(2); // the proxies are back
-        assertThat(STREAM.records).containsExactly("a", "b", "c");
+        assertThat(stream.records).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void anOverloadedProxyIsRetried() {
+        stream.endings.add(new Ending(0, new StreamException.Throttled("busy"), Duration.ZERO));
+        stream.endings.add(
+                new Ending(0, new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null), Duration.ZERO));
+
+        assertThat(append("a").join().firstOffset()).isZero();
+    }
+
+    @Test
+    void anAppendThatReachedNoProxyIsNotAppliedAndNamesTheAddress() {
+        String address = proxy.address().toString();
+        proxy.stopServer();
+        CompletableFuture<AppendResult> append = append("a");
+
+        Awaiting.until("the append fails", () -> {
+            proxy.advanceClock(Duration.ofMinutes(1));
+            return append.isDone();
+        });
+        assertThat(failure(append).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(failure(append))
+                .isInstanceOf(StreamException.Unavailable.class)
+                .hasMessageContaining(address);
+    }
+
+    @Test
+    void successiveWritersShareOneProducer() {
+        for (int i = 0; i < 5; i++) {
+            ProxyWriter next = new ProxyWriter(proxy.pool(), idleProducers, INFO);
+            assertThat(next.append(LogRecord.of("a")).join().firstOffset()).isEqualTo(i);
+            next.close().join();
+        }
+
+        assertThat(stream.offsets.keySet().stream().map(Producer::getNumber).distinct())
+                .hasSize(1);
+    }
+
+    @Test
+    void theProducerOfAnAbortedWriterIsNotReused() {
+        append("a").join();
+        writer.abort();
+        new ProxyWriter(proxy.pool(), idleProducers, INFO)
+                .append(LogRecord.of("b"))
+                .join();
+
+        assertThat(stream.offsets.keySet()).extracting(Producer::getSequence).containsExactly(0L, 0L);
+    }
+
+    @Test
+    void aReusedProducerThatTheStreamHasLostIsReplaced() {
+        append("a").join();
+        writer.close().join();
+        stream.endings.add(new Ending(0, new StreamException.SequenceGap(0, "restored"), Duration.ZERO));
+        new ProxyWriter(proxy.pool(), idleProducers, INFO)
+                .append(LogRecord.of("b"))
+                .join();
+
+        assertThat(stream.offsets.keySet()).extracting(Producer::getSequence).containsExactly(0L, 0L);
     }
 }

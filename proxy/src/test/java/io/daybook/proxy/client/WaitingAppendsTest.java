@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.proxy.client.WaitingAppends.Append;
-import io.daybook.proxy.client.WaitingAppends.Sent;
+import io.daybook.proxy.client.WaitingAppends.Batch;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class WaitingAppendsTest {
 
     @Test
-    void whatTravelsTogetherIsNoMoreThanTheStreamTakes() {
+    void aBatchStaysWithinTheLimitOfTheStream() {
         StreamConfig usual = StreamConfig.DEFAULT;
         StreamConfig small = new StreamConfig(
                 usual.replication(),
@@ -27,14 +27,14 @@ class WaitingAppendsTest {
                 usual.segmentAgeMax(),
                 DataSize.kibibytes(1),
                 DataSize.kibibytes(65));
-        WaitingAppends appends = new WaitingAppends(small);
+        WaitingAppends appends = new WaitingAppends(small, DataSize.kibibytes(128));
         for (int i = 0; i < 1_000; i++) {
             LogRecord record = LogRecord.of(new byte[1_000]);
             appends.add(new Append(List.of(record), AppendOptions.DEFAULT, 1_016, false, new CompletableFuture<>()));
         }
 
         for (int parts = 0; parts < 1_000; ) {
-            Sent request = appends.next();
+            Batch request = appends.nextBatch(0);
             assertThat(request.parts()).hasSizeBetween(2, 64);
             parts += request.parts().size();
         }

@@ -1,77 +1,141 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.config.ConfigSection;
-import io.daybook.base.config.ConfigTree;
+import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Secret;
 import io.daybook.base.error.Check;
 import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsConfig;
+import io.daybook.base.tls.TlsMode;
+import io.daybook.base.tls.TlsSettings;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
 import io.daybook.proxy.wire.TokenFile;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a program reaches proxies: section {@code client.proxy} of a configuration file.
+ * The configuration of a client that connects to proxies.
  *
- * @param tokenFile holds the token that goes with each request, and may get another one at any time; null: none does
- * @param tls the authorities by which it knows proxies, and its own certificate if it has one; null: no TLS
+ * @param tokenFile the file with the token that is sent with each request; it may be replaced at any time. Null sends
+ *     no token
+ * @param tls the authorities that proxies are verified against, and the client's own certificate; null for plaintext
+ * @param retryTimeout how long an operation is retried while proxies are unreachable or overloaded
+ * @param queueSizeMax how many bytes of appends one writer holds before it rejects more with Throttled
+ * @param targetBatchSize the size up to which appends are combined into one request
+ * @param linger the longest time that a partial batch waits while requests are in flight; zero waits for a response
  */
 public record ProxyClientConfig(
-        @Nullable Path tokenFile, @Nullable TlsConfig tls) {
-    private static final String SECTION = "proxy";
-    private static final Pattern SELECTS_STREAMS = Pattern.compile("(.*\\.)?(namespace|stream-root)|metadata\\.uri");
+        @Nullable Path tokenFile,
+        @Nullable TlsConfig tls,
+        Duration retryTimeout,
+        DataSize queueSizeMax,
+        DataSize targetBatchSize,
+        Duration linger) {
+    private static final Duration DURATION_MAX = Duration.ofDays(365);
 
-    /** Without a token or TLS. */
+    /** Plaintext, without a token. */
     public static final ProxyClientConfig DEFAULT = new ProxyClientConfig(null, null);
 
-    /** Reads what is of interest in section {@code client}; problems are recorded there. */
-    public static ProxyClientConfig from(ConfigSection client) {
-        ConfigSection section = client.section(SECTION);
-        String file = section.text("token-file", "");
-        TlsConfig tls = TlsConfig.from(section.section("tls"));
-        if (tls.certificate() != null && tls.authorities() == null) {
-            section.section("tls").problem("authorities", "is missing; name the file by which proxies are known");
-        }
-        try {
-            return new ProxyClientConfig(file.isEmpty() ? null : Path.of(file), tls.authorities() == null ? null : tls);
-        } catch (InvalidPathException noPath) {
-            section.problem("token-file", "'%s' is no name of a file".formatted(file));
-            return DEFAULT;
-        }
+    /**
+     * Applications use {@link #builder}.
+     *
+     * @hidden
+     */
+    @Internal
+    public ProxyClientConfig {
+        Check.positive("retryTimeout", retryTimeout);
+        Check.notNegative("linger", linger);
+        Check.argument(
+                retryTimeout.compareTo(DURATION_MAX) <= 0 && linger.compareTo(DURATION_MAX) <= 0,
+                "retryTimeout and linger must not exceed 365 days, but are %s and %s",
+                retryTimeout,
+                linger);
+        Check.argument(queueSizeMax.bytes() > 0, "queueSizeMax must be positive, but is %s", queueSizeMax);
+        Check.argument(targetBatchSize.bytes() > 0, "targetBatchSize must be positive, but is %s", targetBatchSize);
     }
 
     /**
-     * The settings that a program gives as text, such as {@code client.proxy.token-file}. Those of ledger clients are left alone.
+     * Creates a configuration with the default timeout and batching.
      *
-     * @throws ConfigProblems names what is wrong
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
+    public ProxyClientConfig(@Nullable Path tokenFile, @Nullable TlsConfig tls) {
+        this(tokenFile, tls, Duration.ofMinutes(1), DataSize.mebibytes(64), DataSize.kibibytes(128), Duration.ZERO);
+    }
+
+    /** Reads the settings that apply to proxies from the section {@code client}, and records problems there. */
+    public static ProxyClientConfig from(ConfigSection client) {
+        ConfigSection proxy = client.section("proxy");
+        ConfigSection stream = client.section("stream");
+        Duration millisecond = Duration.ofMillis(1);
+        DataSize kibibyte = DataSize.kibibytes(1);
+        Duration giveUp = stream.duration("repair-give-up", DEFAULT.retryTimeout, millisecond, DURATION_MAX);
+        return new ProxyClientConfig(
+                tokenFile(proxy),
+                tls(client),
+                proxy.duration("retry-timeout", giveUp, millisecond, DURATION_MAX),
+                stream.size("queue-size-max", DEFAULT.queueSizeMax, kibibyte, DataSize.gibibytes(1)),
+                stream.size("target-batch-size", DEFAULT.targetBatchSize, kibibyte, DataSize.mebibytes(4)),
+                stream.duration("linger", DEFAULT.linger, Duration.ZERO, Duration.ofSeconds(10)));
+    }
+
+    private static @Nullable Path tokenFile(ConfigSection proxy) {
+        String file = proxy.text("token-file", "");
+        try {
+            return file.isEmpty() ? null : Path.of(file);
+        } catch (InvalidPathException invalid) {
+            proxy.problem("token-file", "'%s' is not a file name".formatted(file));
+            return null;
+        }
+    }
+
+    /** A client that requires TLS never connects in plaintext: without files for proxies it uses those for bookies. */
+    private static @Nullable TlsConfig tls(ConfigSection client) {
+        ConfigSection section = client.section("proxy").section("tls");
+        TlsConfig forProxies = TlsConfig.from(section);
+        ConfigSection general = client.section("tls");
+        if (forProxies.authorities() != null && general.text("mode", "off").equals(TlsMode.REQUIRED.toString())) {
+            // The requirement is met, so the general files may be incomplete.
+            TlsConfig.from(general);
+            return forProxies;
+        }
+        TlsSettings forBookies = TlsSettings.from(general, false);
+        if (forProxies.authorities() != null) {
+            return forProxies;
+        }
+        if (forProxies.certificate() != null) {
+            section.problem(
+                    "authorities", "is missing; name the file with the authorities that proxies are verified against");
+        }
+        return forBookies.mode() == TlsMode.REQUIRED ? forBookies.files() : null;
+    }
+
+    /**
+     * Parses settings that are given as text, such as {@code client.proxy.token-file}.
+     *
+     * @throws ConfigProblems if a key is unknown, a value is invalid, or a setting cannot be honoured through a proxy
      * @throws IllegalArgumentException if a setting selects a cluster or a namespace
      */
     public static ProxyClientConfig of(Map<?, ?> settings) {
-        Map<Object, Object> ours = new LinkedHashMap<>();
-        settings.forEach((key, value) -> {
-            if (String.valueOf(key).startsWith("client." + SECTION + ".")) {
-                ours.put(key, value);
-            }
-            Check.argument(
-                    !SELECTS_STREAMS.matcher(String.valueOf(key)).matches(),
-                    "%s cannot be set for a daybook:// address: a proxy serves the cluster and namespace that it was started with",
-                    key);
-        });
-        ConfigTree tree = ConfigTree.of("client settings", ours);
-        ProxyClientConfig config = from(tree.section("client"));
-        tree.check();
-        return config;
+        return ProxySettings.parse(settings, ProxyClientConfig::from);
     }
 
-    /** The connections that it asks for, to be closed by the caller. Fails with TlsException if a file cannot be used. */
+    /**
+     * Returns Armeria connections with this token and TLS, which the caller must close. Needs {@code armeria-grpc} on
+     * the class path, which the client does not bring.
+     *
+     * @deprecated the client no longer uses these connections; pass this configuration to {@code ProxyClient.connect}
+     */
+    @Deprecated
     public ProxyLinks links() {
         Supplier<@Nullable Secret> token =
                 tokenFile == null ? () -> null : new TokenFile(tokenFile, SystemClock.INSTANCE);
@@ -92,10 +156,18 @@ public record ProxyClientConfig(
     public static final class Builder {
         private @Nullable Path tokenFile;
         private @Nullable TlsConfig tls;
+        private Duration retryTimeout;
+        private DataSize queueSizeMax;
+        private DataSize targetBatchSize;
+        private Duration linger;
 
         private Builder(ProxyClientConfig from) {
             tokenFile = from.tokenFile;
             tls = from.tls;
+            retryTimeout = from.retryTimeout;
+            queueSizeMax = from.queueSizeMax;
+            targetBatchSize = from.targetBatchSize;
+            linger = from.linger;
         }
 
         /** Sets the file with the token that is sent with each request, or null to send none. */
@@ -110,9 +182,37 @@ public record ProxyClientConfig(
             return this;
         }
 
-        /** Returns the configuration. The builder can be used again. */
+        /** Sets how long an operation is retried while proxies are unreachable or overloaded. */
+        public Builder retryTimeout(Duration retryTimeout) {
+            this.retryTimeout = Objects.requireNonNull(retryTimeout, "retryTimeout must not be null");
+            return this;
+        }
+
+        /** Sets how many bytes of appends one writer holds before it rejects more with Throttled. */
+        public Builder queueSizeMax(DataSize queueSizeMax) {
+            this.queueSizeMax = Objects.requireNonNull(queueSizeMax, "queueSizeMax must not be null");
+            return this;
+        }
+
+        /** Sets the size up to which appends are combined into one request. */
+        public Builder targetBatchSize(DataSize targetBatchSize) {
+            this.targetBatchSize = Objects.requireNonNull(targetBatchSize, "targetBatchSize must not be null");
+            return this;
+        }
+
+        /** Sets the longest time that a partial batch waits while requests are in flight; zero waits for a response. */
+        public Builder linger(Duration linger) {
+            this.linger = Objects.requireNonNull(linger, "linger must not be null");
+            return this;
+        }
+
+        /**
+         * Returns the configuration. The builder can be used again.
+         *
+         * @throws IllegalArgumentException if a value is out of range
+         */
         public ProxyClientConfig build() {
-            return new ProxyClientConfig(tokenFile, tls);
+            return new ProxyClientConfig(tokenFile, tls, retryTimeout, queueSizeMax, targetBatchSize, linger);
         }
     }
 }

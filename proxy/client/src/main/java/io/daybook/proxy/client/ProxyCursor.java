@@ -1,108 +1,89 @@
 package io.daybook.proxy.client;
 
-import io.daybook.base.exec.Futures;
-import io.daybook.proxy.client.Peers.Peer;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.wire.Failures;
-import io.daybook.proxy.wire.Turns;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A cursor that a proxy holds for this process, as long as their call lasts. Safe from any thread. */
+/**
+ * A cursor that a proxy holds on behalf of this client, for as long as a session lasts.
+ *
+ * <p>One commit is in flight at a time, and those that arrive meanwhile are combined into the next. When the session
+ * fails, the cursor is resumed in a new one under its lease epoch. The proxy refuses that if another consumer has taken
+ * the cursor since, even if that consumer has released it again.
+ *
+ * <p>A session ends when its token expires, and a waiting consumer could then take the cursor. A renewed token
+ * therefore starts a new session before the old one ends.
+ *
+ * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All other state belongs to the
+ * loop.
+ */
 final class ProxyCursor implements StreamCursor {
+    private static final long TOKEN_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Proxies of earlier releases report no lease epoch, and cannot resume a cursor. */
+    private static final long NO_EPOCH = 0;
+
+    private final ProxyPool pool;
+    private final ProxyClientLoop loop;
+    private final StreamCalls stream;
     private final String name;
-    private final Consumer<ProxyCursor> onEnd;
-    private final Turns turns; // what follows is for those whose turn it is
-    private final ArrayDeque<CompletableFuture<Long>> moves = new ArrayDeque<>(); // in the order of their requests
-    private final CompletableFuture<Void> released = new CompletableFuture<>();
-    private @Nullable StreamObserver<CursorRequest> requests;
+    private final CursorOptions options;
+    private final RetrySchedule retries;
+    private final CompletableFuture<StreamCursor> opened = new CompletableFuture<>();
+    private final Promise<Void> ended;
+
+    private @Nullable Session session;
+
+    /** The session with the previous token, until its successor has resumed the cursor. */
+    private @Nullable Session superseded;
+
+    private Loop.@Nullable Timer reconnect;
+    private Loop.@Nullable Timer tokenCheck;
+    private long leaseEpoch = NO_EPOCH;
+
+    /** Commits and resets in the order of their calls. The first {@link #inFlight} have been sent. */
+    private final List<Promise<Void>> moves = new ArrayList<>();
+
+    private int inFlight;
+
+    /** The offset of the latest move. */
+    private long target;
+
+    /** Whether {@link #target} may be before the stored offset. */
+    private boolean rewinds;
+
     private boolean releasing;
-    private @Nullable StreamException ended;
+    private @Nullable StreamException failure;
+
     private volatile long offset;
 
-    ProxyCursor(Executor loop, String name, Consumer<ProxyCursor> onEnd) {
-        this.turns = new Turns(loop);
+    ProxyCursor(ProxyPool pool, StreamCalls stream, String name, CursorOptions options) {
+        this.pool = pool;
+        this.loop = pool.loop();
+        this.stream = stream;
         this.name = name;
-        this.onEnd = onEnd;
+        this.options = options;
+        this.ended = loop.promise();
+        this.retries = new RetrySchedule(pool, () -> "hold cursor '%s' of stream %s".formatted(name, stream.name()));
     }
 
-    CompletableFuture<StreamCursor> take(Peer peer, CursorRequest first) {
-        CompletableFuture<Long> taken = new CompletableFuture<>();
-        // One task, so that a call that fails immediately fails this request with its cause. Only then does the caller
-        // try another proxy.
-        turns.run(() -> {
-            requests = startCall(peer);
-            moves.add(taken);
-            requests.onNext(first);
-        });
-        return taken.thenApply(at -> this);
-    }
-
-    private StreamObserver<CursorRequest> startCall(Peer peer) {
-        return peer.cursors().hold(new StreamObserver<>() {
-            @Override
-            public void onNext(CursorResponse response) {
-                turns.run(() -> {
-                    offset = response.getOffset();
-                    CompletableFuture<Long> move = moves.poll();
-                    if (move != null) {
-                        move.complete(offset);
-                    }
-                });
-            }
-
-            @Override
-            public void onError(Throwable failure) {
-                turns.run(() -> end(Failures.from(failure)));
-            }
-
-            @Override
-            public void onCompleted() {
-                turns.run(() -> end(closedFailure()));
-            }
-        });
-    }
-
-    private CompletableFuture<Long> move(CursorRequest request) {
-        CompletableFuture<Long> move = new CompletableFuture<>();
-        turns.run(() -> {
-            if (ended != null || releasing || requests == null) {
-                move.completeExceptionally(ended == null ? closedFailure() : ended);
-            } else {
-                moves.add(move);
-                requests.onNext(request);
-            }
-        });
-        return move;
-    }
-
-    private void end(StreamException reason) {
-        if (ended != null) {
-            return;
-        }
-        ended = reason instanceof StreamException.Unavailable
-                ? new StreamException.Closed(
-                        Outcome.NOT_APPLIED,
-                        "cursor %s went with its connection to a proxy (%s); take it again"
-                                .formatted(name, reason.getMessage()))
-                : reason;
-        moves.forEach(move -> move.completeExceptionally(reason));
-        moves.clear();
-        released.complete(null);
-        onEnd.accept(this);
-    }
-
-    private StreamException closedFailure() {
-        return new StreamException.Closed(
-                Outcome.NOT_APPLIED, "cursor %s was given back; take it again".formatted(name));
+    /** Takes the cursor, which may mean waiting for its holder. Must be called on the loop. */
+    CompletableFuture<StreamCursor> open() {
+        connect();
+        return opened;
     }
 
     @Override
@@ -117,25 +98,291 @@ final class ProxyCursor implements StreamCursor {
 
     @Override
     public CompletableFuture<Void> commit(long next) {
-        return Futures.own(
-                move(CursorRequest.newBuilder().setOffset(next).build()).thenApply(at -> null));
+        return loop.submit(result -> move(next, false, result));
     }
 
     @Override
     public CompletableFuture<Void> reset(long next) {
-        return Futures.own(
-                move(CursorRequest.newBuilder().setOffset(next).setBack(true).build())
-                        .thenApply(at -> null));
+        return loop.submit(result -> move(next, true, result));
     }
 
     @Override
     public CompletableFuture<Void> release() {
-        turns.run(() -> {
-            if (ended == null && !releasing && requests != null) {
-                releasing = true;
-                requests.onCompleted();
+        loop.post(() -> {
+            releasing = true;
+            if (opened.isDone()) {
+                send();
+            } else {
+                end(null);
             }
         });
-        return Futures.own(released);
+        return closed();
+    }
+
+    public CompletableFuture<Void> closed() {
+        return loop.copyOf(ended);
+    }
+
+    private void move(long next, boolean reset, Promise<Void> result) {
+        if (failure != null || releasing) {
+            throw failure == null ? releasedFailure() : failure;
+        }
+        if (next < 0 || (!reset && next < target)) {
+            throw new StreamException.Invalid(
+                    "cursor '%s' is at offset %d and cannot be committed at %d; reset it to go back"
+                            .formatted(name, target, next));
+        }
+        target = next;
+        rewinds |= reset;
+        moves.add(result);
+        send();
+    }
+
+    private void send() {
+        Session current = session;
+        if (current == null || !current.holds || current.releaseSent || inFlight > 0) {
+            return;
+        }
+        if (!moves.isEmpty()) {
+            inFlight = moves.size();
+            current.requests.onNext(CursorRequest.newBuilder()
+                    .setOffset(target)
+                    .setBack(rewinds)
+                    .build());
+        } else if (releasing) {
+            current.releaseSent = true;
+            current.requests.onCompleted();
+        }
+    }
+
+    private void connect() {
+        reconnect = null;
+        CursorRequest.Builder request = CursorRequest.newBuilder()
+                .setStream(stream.name())
+                .setId(stream.id().value())
+                .setCursor(name)
+                .setLease(options.lease().toMillis())
+                .setNotKept(!options.kept());
+        if (!opened.isDone()) {
+            request.setTakeOver(options.takeOver());
+        }
+        session = new Session(pool.any());
+        session.requests.onNext(request.build());
+    }
+
+    private void onHeld(CursorResponse response) {
+        cancelSuperseded();
+        long epoch = NO_EPOCH;
+        if (opened.isDone() && epoch != leaseEpoch) {
+            end(notResumable("the proxy is too old to resume it"));
+            return;
+        }
+        offset = response.getOffset();
+        if (moves.isEmpty()) {
+            retries.reset();
+        }
+        if (!opened.isDone()) {
+            leaseEpoch = epoch;
+            target = offset;
+            if (epoch != NO_EPOCH && pool.token().isConfigured()) {
+                tokenCheck = loop.schedule(TOKEN_CHECK_NANOS, this::checkToken);
+            }
+            opened.complete(this);
+        }
+        send();
+    }
+
+    private void onMoved(CursorResponse response) {
+        retries.reset();
+        offset = response.getOffset();
+        List<Promise<Void>> done = removeMoves(inFlight);
+        rewinds &= !moves.isEmpty();
+        if (!renewSession()) {
+            send();
+        }
+        done.forEach(move -> move.complete(null));
+    }
+
+    private List<Promise<Void>> removeMoves(int count) {
+        List<Promise<Void>> removed = List.copyOf(moves.subList(0, count));
+        moves.subList(0, count).clear();
+        inFlight = 0;
+        return removed;
+    }
+
+    private void checkToken() {
+        tokenCheck = loop.schedule(TOKEN_CHECK_NANOS, this::checkToken);
+        renewSession();
+    }
+
+    /** Starts a new session if the token has changed and no commit is in flight. Returns whether it did. */
+    private boolean renewSession() {
+        Session current = session;
+        if (current == null || !current.holds || inFlight > 0 || releasing || leaseEpoch == NO_EPOCH) {
+            return false;
+        }
+        String token = pool.token().currentOrEmpty();
+        if (token.isEmpty() || token.equals(current.token)) {
+            return false;
+        }
+        superseded = current;
+        connect();
+        return true;
+    }
+
+    private void cancelSuperseded() {
+        if (superseded != null) {
+            superseded.cancel();
+            superseded = null;
+        }
+    }
+
+    private void onSessionFailed(Session failed, StreamException reason, boolean renamed) {
+        int sent = inFlight;
+        inFlight = 0;
+        if (reason instanceof StreamException.Unavailable) {
+            pool.avoid(failed.proxy);
+        }
+        if (!opened.isDone()) {
+            onOpenFailed(failed, reason, renamed);
+        } else if (sent > 0 && reason instanceof StreamException.Invalid && leaseEpoch != NO_EPOCH) {
+            // The proxy ends the session when it rejects a move, but the cursor is still ours.
+            target = offset;
+            removeMoves(moves.size()).forEach(move -> move.completeExceptionally(reason));
+            connect();
+        } else if (!renamed
+                && !RetrySchedule.isTransient(reason)
+                && !(reason instanceof StreamException.Unauthenticated)) {
+            end(reason);
+        } else if (releasing && moves.isEmpty() && (leaseEpoch == NO_EPOCH || retries.failures() >= pool.size())) {
+            // Everything is committed. The proxy releases the cursor with the session, or else its lease expires.
+            end(null);
+        } else if (leaseEpoch == NO_EPOCH) {
+            removeMoves(moves.size()).forEach(move -> move.completeExceptionally(reason));
+            end(notResumable(String.valueOf(reason.getMessage())));
+        } else {
+            if (retries.isExhausted(reason)) {
+                failMoves(reason);
+            }
+            reconnect = retries.retryLater(reason, this::connect);
+        }
+    }
+
+    private void onOpenFailed(Session failed, StreamException reason, boolean renamed) {
+        // Waiting for the holder can outlast any number of tokens and proxies.
+        if (loop.clock().nanos() - failed.startedNanos
+                        >= pool.config().retryTimeout().toNanos()
+                && reason.outcome() == Outcome.UNKNOWN) {
+            retries.reset();
+        }
+        if ((renamed || RetrySchedule.isTransient(reason)) && !retries.hasTimedOut()) {
+            reconnect = retries.retryLater(reason, this::connect);
+        } else {
+            end(reason);
+        }
+    }
+
+    /** Fails the waiting moves but keeps the cursor, so that later moves succeed once a proxy is back. */
+    private void failMoves(StreamException reason) {
+        if (moves.isEmpty()) {
+            return;
+        }
+        String message =
+                "cannot commit cursor '%s' of stream %s: %s".formatted(name, stream.name(), reason.getMessage());
+        StreamException unknown = reason instanceof StreamException.Unauthenticated
+                ? new StreamException.Unauthenticated(Outcome.UNKNOWN, message)
+                : new StreamException.Unavailable(Outcome.UNKNOWN, message, reason);
+        removeMoves(moves.size()).forEach(move -> move.completeExceptionally(unknown));
+        if (releasing) {
+            loop.post(() -> end(unknown));
+        }
+    }
+
+    /** Ends the cursor: normally if {@code reason} is null. */
+    private void end(@Nullable StreamException reason) {
+        if (failure != null) {
+            return;
+        }
+        StreamException rejection = reason == null ? releasedFailure() : reason;
+        failure = rejection;
+        cancelSuperseded();
+        if (session != null) {
+            session.cancel();
+            session = null;
+        }
+        if (reconnect != null) {
+            reconnect.cancel();
+        }
+        if (tokenCheck != null) {
+            tokenCheck.cancel();
+        }
+        opened.completeExceptionally(rejection);
+        removeMoves(moves.size()).forEach(move -> move.completeExceptionally(rejection));
+        if (reason == null) {
+            ended.complete(null);
+        } else {
+            ended.completeExceptionally(reason);
+        }
+    }
+
+    private StreamException releasedFailure() {
+        return new StreamException.Closed(
+                Outcome.NOT_APPLIED, "cursor '%s' was released; open it again".formatted(name));
+    }
+
+    private StreamException notResumable(String reason) {
+        return new StreamException.Closed(
+                Outcome.NOT_APPLIED,
+                "cursor '%s' was lost with its connection to a proxy (%s); take it again".formatted(name, reason));
+    }
+
+    private final class Session implements StreamObserver<CursorResponse> {
+        private final ProxyConnection proxy;
+        private final String token = pool.token().currentOrEmpty();
+        private final long startedNanos = loop.clock().nanos();
+        private final StreamObserver<CursorRequest> requests;
+        private boolean holds;
+        private boolean releaseSent;
+
+        Session(ProxyConnection proxy) {
+            this.proxy = proxy;
+            this.requests = proxy.cursors().hold(this);
+        }
+
+        void cancel() {
+            requests.onError(Status.CANCELLED.asRuntimeException());
+        }
+
+        @Override
+        public void onNext(CursorResponse response) {
+            if (session != this) {
+                return;
+            }
+            if (holds) {
+                onMoved(response);
+            } else {
+                holds = true;
+                onHeld(response);
+            }
+        }
+
+        @Override
+        public void onError(Throwable thrown) {
+            if (session == this) {
+                session = null;
+                boolean renamed = stream.followRename(thrown);
+                onSessionFailed(this, Failures.from(thrown), renamed);
+            }
+        }
+
+        @Override
+        public void onCompleted() {
+            if (session == this && releaseSent) {
+                session = null;
+                end(null);
+            } else {
+                onError(Failures.of(proxy.sessionEnded()));
+            }
+        }
     }
 }

@@ -1,21 +1,23 @@
 package io.daybook.proxy.client;
 
-import com.linecorp.armeria.common.CommonPools;
+import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.net.NettyVersion;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.time.SystemClock;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.StreamName;
 import io.daybook.proxy.proto.AdminGrpc.AdminStub;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.CreateRequest;
-import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.DefaultsRequest;
 import io.daybook.proxy.proto.ListRequest;
 import io.daybook.proxy.proto.ListResponse;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.wire.Messages;
-import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
@@ -32,190 +34,227 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.EventLoop;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The streams of a cluster, through its proxies. Several programs may append to a stream at the same time: the proxy that owns it puts their records in order. Safe from any thread.
+ * The streams of a cluster, reached through its proxies. Several writers may append to one stream concurrently; the
+ * proxy that owns the stream orders their records.
+ *
+ * <p>Thread safety: all public methods may be called from any thread. Futures complete on the client's loop, which owns
+ * all state.
  */
 public final class ProxyNamespace implements Namespace {
-    /** What addresses of proxies begin with. */
+    /** The prefix of the addresses of proxies. */
     public static final String SCHEME = "daybook:";
 
-    private static final int NAMES_MAX = 1_000;
-    private static final int CLOSE_SECONDS = 10;
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyNamespace.class);
+    private static final int PAGE_NAMES_MAX = 1_000;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
-    private final Peers peers;
-    private final ProxyLinks links;
-    private final EventLoop loop = CommonPools.workerGroup().next();
-    private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet(); // readers and cursors
-    private final Set<ProxyWriter> writers = ConcurrentHashMap.newKeySet();
+    private final ProxyPool pool;
+    private final ProxyClientLoop loop;
+    private final Closing closing;
+    private final IdleProducers idleProducers = new IdleProducers();
+    private final Set<ProxyWriter> writers = new HashSet<>();
+    private final Set<ProxyReader> readers = new HashSet<>();
+    private final Set<ProxyCursor> cursors = new HashSet<>();
+    private final Set<ProxyWatch> watches = new HashSet<>();
     private volatile boolean closed;
 
-    private ProxyNamespace(Peers peers, ProxyLinks links) {
-        this.peers = peers;
-        this.links = links;
+    private ProxyNamespace(ProxyPool pool) {
+        this.pool = pool;
+        this.loop = pool.loop();
+        this.closing = new Closing("a proxy client", List.of(this::closeHandles, pool::close));
+    }
+
+    /** Connects in plaintext and without a token. See {@link #connect(String, ProxyClientConfig)}. */
+    public static CompletableFuture<ProxyNamespace> connect(String uri) {
+        return connect(uri, ProxyClientConfig.DEFAULT).thenApply(ProxyNamespace.class::cast);
     }
 
     /**
-     * The streams behind the proxies at {@code uri}, such as {@code daybook://127.0.0.1:3180}, with commas between several. Fails with Unavailable if none of them answers.
+     * Connects to proxies. Fails with Unavailable, leaving nothing open, if none of them responds.
      *
-     * @throws IllegalArgumentException if that is no such address
+     * @param uri such as {@code daybook://10.0.0.7:3180,10.0.0.8:3180}
+     * @throws IllegalArgumentException if {@code uri} is malformed
      */
-    public static CompletableFuture<ProxyNamespace> connect(String uri) {
-        return connect(uri, ProxyLinks.PLAIN);
+    public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
+        List<HostPort> addresses = parse(uri);
+        NettyVersion.check();
+        return new ProxyNamespace(new ProxyPool(addresses, config, SystemClock.INSTANCE)).probe();
     }
 
-    /** As the other, over connections and with a token as {@code links} have them, which are closed with it. */
-    public static CompletableFuture<ProxyNamespace> connect(String uri, ProxyLinks links) {
-        ProxyNamespace namespace = new ProxyNamespace(new Peers(addresses(uri, links), links), links);
-        return namespace
-                .defaults() // for which nobody needs a permission
-                .handle((some, failure) -> {
-                    if (failure != null) {
-                        namespace.close();
-                        throw new CompletionException(Futures.cause(failure));
-                    }
-                    return namespace;
-                });
+    /** Reads the defaults, which needs no permission. */
+    private CompletableFuture<Namespace> probe() {
+        Promise<Namespace> connected = loop.call(
+                () -> RetriedCall.<Config>probe(
+                                pool,
+                                (proxy, response) ->
+                                        proxy.admin().defaults(DefaultsRequest.getDefaultInstance(), response))
+                        .thenApply(defaults -> this),
+                Namespace::close);
+        connected.whenComplete((namespace, failure) -> {
+            if (failure != null) {
+                close();
+            }
+        });
+        return connected;
     }
 
-    private static List<String> addresses(String uri, ProxyLinks links) {
-        String start = SCHEME + "//";
-        List<String> addresses = new ArrayList<>();
-        for (String each : uri.startsWith(start) ? uri.substring(start.length()).split(",", -1) : new String[] {""}) {
-            if (!HostPort.isInUrl(each.endsWith("/") ? each.substring(0, each.length() - 1) : each)) {
+    private static List<HostPort> parse(String uri) {
+        String prefix = SCHEME + "//";
+        String list = uri.regionMatches(true, 0, prefix, 0, prefix.length()) ? uri.substring(prefix.length()) : "";
+        List<HostPort> addresses = new ArrayList<>();
+        for (String item : list.split(",", -1)) {
+            String address = item.endsWith("/") ? item.substring(0, item.length() - 1) : item;
+            if (!HostPort.isInUrl(address)) {
                 throw new IllegalArgumentException(
                         "'%s' does not name proxies; write daybook://host:port, without a path or parameters: a proxy serves the namespace that it was started with"
                                 .formatted(uri));
             }
-            addresses.add(links.url(each.endsWith("/") ? each.substring(0, each.length() - 1) : each));
+            addresses.add(HostPort.parse(address));
         }
         return addresses;
     }
 
-    /** Where futures of writers, readers and cursors complete: one thread. */
+    /** Returns the thread on which futures complete. */
     public Executor loop() {
         return loop;
     }
 
-    // ---- calls
-
-    /** @param then what the caller makes of the answer */
-    private <T, R> CompletableFuture<R> ask(BiConsumer<AdminStub, StreamObserver<T>> call, Function<T, R> then) {
-        return call(() -> peers.<T>ask((peer, answer) -> call.accept(peer.admin(), answer))
-                .thenApply(then));
+    @Override
+    public Metrics metrics() {
+        return pool.metrics().registry;
     }
 
-    /** Runs the requests of one call, unless this client is closed. */
-    <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> requests) {
-        return unlessClosed(requests, unwanted -> {});
+    /** Starts {@code operation} on the loop, unless this client is closed. */
+    <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
+        return call(operation, unwanted -> {});
+    }
+
+    private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> unwanted) {
+        return closed
+                ? CompletableFuture.failedFuture(ProxyClientLoop.closedFailure(Outcome.NOT_APPLIED))
+                : loop.call(operation, unwanted);
+    }
+
+    private <T> CompletableFuture<T> admin(BiConsumer<AdminStub, StreamObserver<T>> request) {
+        return RetriedCall.send(pool, (proxy, response) -> request.accept(proxy.admin(), response));
+    }
+
+    private CompletableFuture<Stream> lookUp(String name, boolean idOnly) {
+        StreamRequest request = StreamRequest.newBuilder()
+                .setStream(new StreamName(name).value())
+                .setIdOnly(idOnly)
+                .build();
+        return admin((admin, response) -> admin.describe(request, response));
+    }
+
+    private CompletableFuture<StreamInfo> info(String name) {
+        return lookUp(name, false).thenApply(Messages::info);
+    }
+
+    private StreamCalls calls(Stream found) {
+        return new StreamCalls(pool, new StreamId(found.getId()), found.getName());
+    }
+
+    private LogStream handle(Stream found) {
+        return new ProxyStream(this, found.getName(), calls(found));
     }
 
     /** Resolves the name once, so that every retry of {@code operation} means the same stream. */
     private <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
-        return Futures.own(open(name).thenCompose(operation));
+        return call(() -> lookUp(name, true).thenApply(this::handle).thenCompose(operation));
     }
-
-    private <T> CompletableFuture<T> unlessClosed(Supplier<CompletableFuture<T>> step, Consumer<T> unwanted) {
-        return closed ? CompletableFuture.failedFuture(closedFailure()) : Futures.own(step.get(), unwanted);
-    }
-
-    private static StreamException closedFailure() {
-        return new StreamException.Closed(
-                Outcome.NOT_APPLIED, "the connection to the proxies was closed; open another");
-    }
-
-    private static StreamRequest named(String name) {
-        return StreamRequest.newBuilder().setStream(name).build();
-    }
-
-    // ---- streams
 
     @Override
     public CompletableFuture<LogStream> create(String name, StreamConfig config) {
-        return create(CreateRequest.newBuilder()
-                .setStream(name)
-                .setConfig(Messages.of(config))
-                .build());
+        Objects.requireNonNull(config, "config must not be null");
+        return create(name, CreateRequest.newBuilder().setConfig(Messages.of(config)));
     }
 
     @Override
     public CompletableFuture<LogStream> create(String name) {
-        return create(CreateRequest.newBuilder().setStream(name).build());
+        return create(name, CreateRequest.newBuilder());
     }
 
-    private CompletableFuture<LogStream> create(CreateRequest request) {
-        return call(() -> new RetriedChange<Stream>(peers, failure -> false)
-                .sendAtNameVersion(version -> (peer, answer) -> peer.admin()
-                        .create(request.toBuilder().setNameVersion(version).build(), answer))
-                .thenApply(this::stream));
-    }
-
-    @Override
-    public CompletableFuture<LogStream> open(String name) {
-        StreamRequest request = named(name).toBuilder().setIdOnly(true).build();
-        return this.<Stream, LogStream>ask((admin, answer) -> admin.describe(request, answer), this::stream);
-    }
-
-    private LogStream stream(Stream found) {
-        return new ProxyStream(
-                this, found.getName(), new StreamCalls(peers, new StreamId(found.getId()), found.getName()));
-    }
-
-    @Override
-    public CompletableFuture<List<String>> list(String prefix) {
-        return Futures.own(list(prefix, "", new ArrayList<>()));
-    }
-
-    private CompletableFuture<List<String>> list(String prefix, String after, List<String> found) {
-        return list(prefix, after, NAMES_MAX).thenCompose(page -> {
-            found.addAll(page);
-            return page.size() < NAMES_MAX
-                    ? CompletableFuture.completedFuture(found)
-                    : list(prefix, page.get(page.size() - 1), found);
+    private CompletableFuture<LogStream> create(String name, CreateRequest.Builder builder) {
+        return call(() -> {
+            CreateRequest request =
+                    builder.setStream(new StreamName(name).value()).build();
+            return new RetriedChange<Stream>(pool, failure -> false)
+                    .sendAtNameVersion(version -> (proxy, response) -> proxy.admin()
+                            .create(request.toBuilder().setNameVersion(version).build(), response))
+                    .thenApply(this::handle);
         });
     }
 
     @Override
+    public CompletableFuture<LogStream> open(String name) {
+        return call(() -> lookUp(name, true).thenApply(this::handle));
+    }
+
+    @Override
+    public CompletableFuture<List<String>> list(String prefix) {
+        return list(prefix, "", Integer.MAX_VALUE);
+    }
+
+    @Override
     public CompletableFuture<List<String>> list(String prefix, String after, int most) {
+        Objects.requireNonNull(prefix, "prefix must not be null; an empty one lists all streams");
+        Objects.requireNonNull(after, "after must not be null; an empty one starts at the first name");
+        if (most < 1) {
+            return CompletableFuture.failedFuture(
+                    new StreamException.Invalid("a page has 1 name or more, not %d".formatted(most)));
+        }
+        return call(() -> listPages(prefix, after, most, new ArrayList<>()));
+    }
+
+    private CompletableFuture<List<String>> listPages(String prefix, String after, int most, List<String> names) {
         ListRequest request = ListRequest.newBuilder()
                 .setPrefix(prefix)
                 .setAfter(after)
-                .setLimit(Math.min(most, NAMES_MAX))
+                .setLimit(Math.min(most - names.size(), PAGE_NAMES_MAX))
                 .build();
-        return this.<ListResponse, List<String>>ask(
-                (admin, answer) -> admin.list(request, answer), response -> List.copyOf(response.getStreamsList()));
+        return this.<ListResponse>admin((admin, response) -> admin.list(request, response))
+                .thenCompose(page -> {
+                    names.addAll(page.getStreamsList());
+                    return page.getStreamsCount() < request.getLimit() || names.size() >= most
+                            ? CompletableFuture.completedFuture(List.copyOf(names))
+                            : listPages(prefix, names.get(names.size() - 1), most, names);
+                });
     }
 
     @Override
     public AutoCloseable watch(Runnable changed) {
-        ProxyWatch watch = new ProxyWatch(peers, loop, changed, open::remove);
-        open.add(watch);
-        watch.begin();
+        ProxyWatch watch =
+                new ProxyWatch(pool, Objects.requireNonNull(changed, "changed must not be null"), watches::remove);
+        loop.post(() -> {
+            if (!closed) {
+                watches.add(watch);
+                watch.connect();
+            }
+        });
         return watch;
     }
 
     @Override
     public CompletableFuture<StreamInfo> describe(String name) {
-        return this.<Stream, StreamInfo>ask((admin, answer) -> admin.describe(named(name), answer), Messages::info);
-    }
-
-    CompletableFuture<StreamInfo> describe(StreamCalls stream) {
-        return unlessClosed(stream::describe, unwanted -> {});
+        return call(() -> info(name));
     }
 
     @Override
@@ -231,6 +270,7 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
+        Objects.requireNonNull(change, "change must not be null");
         return withStream(name, stream -> stream.configure(change));
     }
 
@@ -240,7 +280,7 @@ public final class ProxyNamespace implements Namespace {
         return withStream(name, stream -> stream.truncate(before));
     }
 
-    /** {@code options} do not apply: the proxy that owns the stream seals it. */
+    /** The options do not apply: the proxy that owns the stream seals it. */
     @Override
     public CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
         return withStream(name, stream -> stream.seal(options));
@@ -253,16 +293,17 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamConfig> defaults() {
-        return this.<Config, StreamConfig>ask(
-                (admin, answer) -> admin.defaults(DefaultsRequest.getDefaultInstance(), answer), Messages::config);
+        return call(() -> this.<Config>admin(
+                        (admin, response) -> admin.defaults(DefaultsRequest.getDefaultInstance(), response))
+                .thenApply(Messages::config));
     }
 
     @Override
     public CompletableFuture<Void> setDefaults(StreamConfig next) {
-        return this.<Config, Void>ask((admin, answer) -> admin.setDefaults(Messages.of(next), answer), done -> null);
+        Config request = Messages.of(Objects.requireNonNull(next, "the configuration must not be null"));
+        return call(() -> this.<Config>admin((admin, response) -> admin.setDefaults(request, response))
+                .thenRun(() -> {}));
     }
-
-    // ---- cursors
 
     @Override
     public CompletableFuture<List<CursorInfo>> cursors(String name) {
@@ -276,60 +317,50 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
-        return Futures.own(
-                open(name).thenCompose(stream -> openCursor(name, stream.id().value(), cursor, options)),
-                StreamCursor::close);
+        return openCursor(() -> lookUp(name, true).thenApply(this::calls), cursor, options);
     }
 
-    CompletableFuture<StreamCursor> openCursor(StreamCalls stream, String cursor, CursorOptions options) {
-        return Futures.own(
-                describe(stream)
-                        .thenCompose(info -> openCursor(info.name(), stream.id().value(), cursor, options)),
-                StreamCursor::close);
-    }
-
-    private CompletableFuture<StreamCursor> openCursor(String name, long id, String cursor, CursorOptions options) {
-        CursorRequest request = CursorRequest.newBuilder()
-                .setStream(name)
-                .setId(id)
-                .setCursor(cursor)
-                .setLease(options.lease().toMillis())
-                .setTakeOver(options.takeOver())
-                .setNotKept(!options.kept())
-                .build();
-        return unlessClosed(
-                () -> peers.ask((peer, answer) -> {
-                    ProxyCursor held = new ProxyCursor(loop, cursor, open::remove);
-                    open.add(held);
-                    held.take(peer, request).whenComplete((taken, failure) -> {
-                        if (failure == null) {
-                            answer.onNext(taken);
-                        } else {
-                            answer.onError(failure);
-                        }
-                    });
+    CompletableFuture<StreamCursor> openCursor(
+            Supplier<CompletableFuture<StreamCalls>> stream, String name, CursorOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
+        CompletableFuture<ProxyCursor> created = new CompletableFuture<>();
+        CompletableFuture<StreamCursor> opened = call(
+                () -> stream.get().thenCompose(calls -> {
+                    checkOpen();
+                    ProxyCursor cursor = new ProxyCursor(pool, calls, new StreamName(name).value(), options);
+                    cursors.add(cursor);
+                    cursor.closed().whenComplete((released, failure) -> cursors.remove(cursor));
+                    created.complete(cursor);
+                    return cursor.open();
                 }),
                 StreamCursor::close);
+        // A caller that gives up must not keep waiting for the holder, and then take the cursor.
+        opened.whenComplete((cursor, failure) -> {
+            if (failure != null) {
+                created.thenAccept(ProxyCursor::close);
+            }
+        });
+        return opened;
     }
 
-    // ---- records
-
-    /** {@code options} mean nothing here: a proxy owns the stream, whoever appends. */
+    /** The options do not apply: a proxy owns the stream, and accepts appends from any number of writers. */
     @Override
     public CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options) {
-        return Futures.own(describe(name).thenApply(this::writer), StreamWriter::close);
+        return openWriter(() -> info(name), options);
     }
 
-    CompletableFuture<StreamWriter> openWriter(StreamCalls stream) {
-        return Futures.own(describe(stream).thenApply(this::writer), StreamWriter::close);
+    CompletableFuture<StreamWriter> openWriter(Supplier<CompletableFuture<StreamInfo>> stream, WriterOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
+        return call(() -> stream.get().thenApply(this::newWriter), StreamWriter::close);
     }
 
-    private StreamWriter writer(StreamInfo info) {
+    private StreamWriter newWriter(StreamInfo info) {
+        checkOpen();
         if (info.sealed()) {
             throw new StreamException.SealedStream(
                     "stream %s is sealed at offset %d".formatted(info.name(), info.tail()));
         }
-        ProxyWriter writer = new ProxyWriter(peers, loop, info.name(), info, SystemClock.INSTANCE);
+        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info);
         writers.add(writer);
         writer.closed().whenComplete((ended, failure) -> writers.remove(writer));
         return writer;
@@ -342,42 +373,54 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamReader> openReader(String name, StartPosition start, ReaderOptions options) {
-        return Futures.own(describe(name).thenCompose(info -> reader(info, start, options)), StreamReader::close);
+        return openReader(() -> lookUp(name, true).thenApply(this::calls), start, options);
     }
 
-    CompletableFuture<StreamReader> openReader(StreamCalls stream, StartPosition start, ReaderOptions options) {
-        return Futures.own(describe(stream).thenCompose(info -> reader(info, start, options)), StreamReader::close);
+    CompletableFuture<StreamReader> openReader(
+            Supplier<CompletableFuture<StreamCalls>> stream, StartPosition start, ReaderOptions options) {
+        Objects.requireNonNull(start, "start must not be null");
+        Objects.requireNonNull(options, "options must not be null");
+        return call(() -> stream.get().thenCompose(calls -> newReader(calls, start, options)), StreamReader::close);
     }
 
-    private CompletableFuture<StreamReader> reader(StreamInfo info, StartPosition start, ReaderOptions options) {
+    private CompletableFuture<StreamReader> newReader(StreamCalls stream, StartPosition start, ReaderOptions options) {
+        checkOpen();
         PositionToken token = start.token();
-        if (token != null && !token.stream().equals(info.id())) {
+        if (token != null && !token.stream().equals(stream.id())) {
             throw new StreamException.Invalid(
-                    "the position token belongs to stream %s, not to %s".formatted(token.stream(), info.id()));
+                    "the position token belongs to stream %s, not to %s".formatted(token.stream(), stream.id()));
         }
-        ProxyReader reader = new ProxyReader(peers, loop, info.name(), info.id(), options, open::remove);
-        open.add(reader);
-        return reader.open(start);
+        ProxyReader reader = new ProxyReader(pool, stream, start, options, readers::remove);
+        readers.add(reader);
+        return reader.open();
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw ProxyClientLoop.closedFailure(Outcome.NOT_APPLIED);
+        }
     }
 
     @Override
     public void close() {
         closed = true;
-        CompletableFuture<?>[] ending = writers.stream().map(ProxyWriter::close).toArray(CompletableFuture<?>[]::new);
-        if (!loop.inEventLoop()) {
-            CompletableFuture.allOf(ending)
-                    .handle((done, failure) -> true)
-                    .completeOnTimeout(false, CLOSE_SECONDS, TimeUnit.SECONDS)
-                    .join();
-            writers.forEach(ProxyWriter::abort);
+        closing.close();
+    }
+
+    /** Waits until earlier appends and commits are stored and the cursors are released. */
+    private void closeHandles() {
+        Promise<Void> finished = loop.submit(result -> {
+            watches.forEach(ProxyWatch::close);
+            readers.forEach(ProxyReader::close);
+            List<CompletableFuture<Void>> ending = new ArrayList<>();
+            writers.forEach(writer -> ending.add(writer.close()));
+            cursors.forEach(cursor -> ending.add(cursor.release()));
+            result.follow(CompletableFuture.allOf(ending.toArray(CompletableFuture<?>[]::new)));
+        });
+        loop.await(Futures.own(finished), CLOSE_TIMEOUT);
+        if (!finished.isDone()) {
+            LOG.warn("the proxy client was closed before all appends and commits were acknowledged");
+            loop.post(() -> writers.forEach(ProxyWriter::abort));
         }
-        for (AutoCloseable each : open) {
-            try {
-                each.close();
-            } catch (Exception impossible) { // readers and cursors do not fail to close
-                throw new IllegalStateException(impossible);
-            }
-        }
-        CompletableFuture.allOf(ending).whenComplete((done, failure) -> links.close());
     }
 }

@@ -1,11 +1,12 @@
 package io.daybook.proxy.client;
 
-import io.daybook.proxy.client.Peers.Peer;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
-import io.daybook.proxy.wire.Turns;
 import io.daybook.stream.Gap;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReadRecord;
@@ -16,317 +17,242 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
-import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Follows a stream through a proxy, and goes on with another one where that falls silent. Safe from any thread. */
+/**
+ * A reader that follows a stream over a read session. When the session fails, the reader continues at the same offset
+ * in a new one, possibly with another proxy. If none works for the retry timeout, the next read fails; the reader stays
+ * usable, and the read after that starts again.
+ *
+ * <p>Thread safety: the methods of {@link StreamReader} may be called from any thread. All other state belongs to the
+ * loop.
+ */
 final class ProxyReader implements StreamReader {
-    private static final int CHUNKS_AHEAD = 4; // of up to 256 KiB each
-    private static final long PAUSE_MILLIS_MIN = 50;
-    private static final long PAUSE_MILLIS_MAX = 2_000;
+    /** How many responses, of about 256 KiB each, are read ahead. */
+    private static final int CHUNKS_AHEAD = 4;
 
-    private final Peers peers;
+    /** A session that was open for this long has ended the previous outage, even if the stream was idle. */
+    private static final long STABLE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final ProxyPool pool;
+    private final ProxyClientLoop loop;
     private final StreamCalls stream;
     private final ReaderOptions options;
     private final Consumer<ProxyReader> onClose;
+    private final RetrySchedule retries;
     private final CompletableFuture<StreamReader> opened = new CompletableFuture<>();
-    private final Turns turns; // what follows is for those whose turn it is
     private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
 
+    private StartPosition nextSessionStart;
     private @Nullable Session session;
-    private @Nullable Pending pending;
+    private Loop.@Nullable Timer reconnect;
+    private @Nullable WaitingRead waiting;
+    private Loop.@Nullable Timer waitTimer;
+
+    /** What the first read after the buffered chunks fails with. */
     private @Nullable StreamException failure;
-    private StartPosition from = StartPosition.head(); // of the next session
-    private long pauseMillis = PAUSE_MILLIS_MIN;
-    private boolean reconnecting; // in a moment
-    private boolean decoded; // by the proxy
-    private boolean ended; // nothing will follow what is in the chunks
+
+    private boolean proxyDecodes;
+    private boolean endOfStream;
     private boolean closed;
 
     private volatile long offset;
 
+    /** One response, of which {@code delivered} records have been delivered. */
+    private record Chunk(Records records, long next, int bytes, int delivered) {}
+
+    private record WaitingRead(int maxRecords, long maxBytes, Promise<Records> result) {}
+
     ProxyReader(
-            Peers peers,
-            Executor loop,
-            String name,
-            StreamId id,
+            ProxyPool pool,
+            StreamCalls stream,
+            StartPosition start,
             ReaderOptions options,
             Consumer<ProxyReader> onClose) {
-        this.turns = new Turns(loop);
-        this.peers = peers;
-        this.stream = new StreamCalls(peers, id, name);
+        this.pool = pool;
+        this.loop = pool.loop();
+        this.stream = stream;
+        this.nextSessionStart = start;
         this.options = options;
         this.onClose = onClose;
+        this.retries = new RetrySchedule(pool, () -> "read stream " + stream.name());
     }
 
-    /** What one answer brought, as far as it was not delivered. */
-    private record Chunk(Records records, long next, int taken) {}
-
-    private record Pending(int maxRecords, long maxBytes, CompletableFuture<Records> answer) {}
-
-    CompletableFuture<StreamReader> open(StartPosition start) {
-        from = start;
-        turns.run(() -> connect(peers.any()));
+    /** Starts the first session, and completes when the start position is resolved. Must be called on the loop. */
+    CompletableFuture<StreamReader> open() {
+        pool.metrics().readers.add(1);
+        connect(pool.any());
         return opened;
     }
 
-    // ---- the proxy
-
-    private final class Session implements ClientResponseObserver<ReadRequest, ReadResponse> {
-        private final Peer peer;
-        private @Nullable ClientCallStreamObserver<ReadRequest> call;
-        private long next; // offset behind what this session has brought; for the thread of its connection
-
-        Session(Peer peer) {
-            this.peer = peer;
-        }
-
-        @Override
-        public void beforeStart(ClientCallStreamObserver<ReadRequest> started) {
-            call = started;
-            started.disableAutoRequestWithInitial(CHUNKS_AHEAD);
-        }
-
-        void more() {
-            if (call != null) {
-                call.request(1);
-            }
-        }
-
-        void cancel() {
-            if (call != null) {
-                call.cancel("the reader was closed", null);
-            }
-        }
-
-        @Override
-        public void onNext(ReadResponse response) {
-            ReceivedBatches received = ReceivedBatches.read(response, stream.id(), next, options);
-            next = received.next();
-            turns.run(() -> {
-                if (session == this) {
-                    onChunk(received, this);
-                }
-            });
-        }
-
-        @Override
-        public void onError(Throwable thrown) {
-            turns.run(() -> {
-                if (session == this) {
-                    session = null;
-                    onFailure(Failures.from(thrown), stream.follow(thrown), peer);
-                }
-            });
-        }
-
-        @Override
-        public void onCompleted() {
-            turns.run(() -> {
-                if (session == this) {
-                    session = null;
-                    if (!ended) {
-                        onFailure(Failures.from(Status.UNAVAILABLE.asRuntimeException()), false, peer);
-                    }
-                }
-            });
-        }
-    }
-
-    private void connect(Peer peer) {
-        Session next = new Session(peer);
-        session = next;
-        peer.data()
+    private void connect(ProxyConnection proxy) {
+        reconnect = null;
+        session = new Session(proxy);
+        proxy.data()
                 .readSession(
                         ReadRequest.newBuilder()
                                 .setStream(stream.name())
                                 .setId(stream.id().value())
-                                .setFrom(Messages.of(from))
+                                .setFrom(Messages.of(nextSessionStart))
                                 .addAllSkip(Messages.of(options))
-                                .setStored(!decoded)
+                                .setStored(!proxyDecodes)
                                 .build(),
-                        next);
+                        session);
     }
 
-    private void onChunk(ReceivedBatches received, Session by) {
-        pauseMillis = PAUSE_MILLIS_MIN;
+    private void onChunk(ReceivedBatches received, int bytes, Session source) {
         Records records = received.records();
-        from = StartPosition.offset(received.next());
+        nextSessionStart = StartPosition.offset(received.next());
+        endOfStream = records.endOfStream();
         if (!opened.isDone()) {
             offset = received.next();
             opened.complete(this);
         }
-        ended = records.endOfStream();
-        if (!records.isEmpty() || !records.gaps().isEmpty() || ended) {
-            chunks.add(new Chunk(records, received.next(), 0));
-        } else if (received.failure() == null) {
-            by.more();
-            return;
+        if (!records.isEmpty()) {
+            long lagMillis = Math.max(0, loop.clock().millis() - received.timestamp());
+            pool.metrics().readLag.record(TimeUnit.MILLISECONDS.toNanos(lagMillis));
+        }
+        if (!records.isEmpty() || !records.gaps().isEmpty() || endOfStream) {
+            chunks.add(new Chunk(records, received.next(), bytes, 0));
+            pool.metrics().readAheadBytes.add(bytes);
+        } else {
+            source.requestMore();
         }
         if (received.failure() != null) {
             session = null;
-            by.cancel();
-            onUnreadable(received.failure(), by.peer);
+            source.cancel();
+            onUnreadableBatch(received.failure(), source.proxy);
         }
         deliver();
     }
 
-    /** The batch at {@link #from} cannot be read. The proxy has not looked into it; asked for records it will, and say what is wrong or go on behind it. */
-    private void onUnreadable(StreamException reason, Peer peer) {
-        if (decoded || options.stored()) {
+    /** Asks the proxy to decode from now on, so that it reports the damage or skips it as the options say. */
+    private void onUnreadableBatch(StreamException reason, ProxyConnection proxy) {
+        if (proxyDecodes || options.stored()) {
             failure = reason;
         } else {
-            decoded = true;
-            connect(peer);
+            proxyDecodes = true;
+            connect(proxy);
         }
     }
 
-    private void onFailure(StreamException reason, boolean renamed, Peer peer) {
-        boolean passes = switch (reason.code()) {
-            case CLOSED, UNAVAILABLE, THROTTLED, READ_STALLED, INTERRUPTED -> true;
-            // a token that has ended may be renewed in a moment
-            case UNAUTHENTICATED -> pauseMillis < PAUSE_MILLIS_MAX;
-            default -> false;
-        };
-        if (!opened.isDone() && !renamed) {
-            closed = true;
-            onClose.accept(this);
+    private void onFailure(StreamException reason, boolean renamed, ProxyConnection proxy) {
+        boolean retriable = renamed
+                || RetrySchedule.isTransient(reason)
+                || (reason instanceof StreamException.Unauthenticated && opened.isDone());
+        if (reason instanceof StreamException.Unavailable) {
+            pool.avoid(proxy);
+        }
+        if (retriable && !retries.isExhausted(reason)) {
+            reconnect = retries.retryLater(reason, () -> connect(pool.any()));
+        } else if (!opened.isDone()) {
             opened.completeExceptionally(reason);
-        } else if (passes || renamed) {
-            if (passes) {
-                peers.avoid(peer);
-            }
-            reconnecting = true;
-            CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
-                    .execute(() -> turns.run(() -> {
-                        reconnecting = false;
-                        if (session == null && !closed) {
-                            connect(peers.any());
-                        }
-                    }));
-            pauseMillis = Math.min(PAUSE_MILLIS_MAX, pauseMillis * 2);
+            end();
         } else {
+            retries.reset();
             failure = reason;
             deliver();
         }
     }
 
-    // ---- the caller
-
     @Override
     public CompletableFuture<Records> next(int maxRecords, long maxBytes, Duration maxWait) {
         if (maxRecords < 1 || maxBytes < 1 || maxWait.isNegative()) {
-            return CompletableFuture.failedFuture(
-                    new StreamException.Invalid("a read asks for 1 record and 1 byte or more, and waits 0 s or more"));
+            return CompletableFuture.failedFuture(new StreamException.Invalid(
+                    "a read needs limits of at least one record and one byte, and a wait of 0 s or more, not %d records, %d bytes and %s"
+                            .formatted(maxRecords, maxBytes, maxWait)));
         }
-        CompletableFuture<Records> answer = new CompletableFuture<>();
-        turns.run(() -> accept(new Pending(maxRecords, maxBytes, answer), maxWait));
-        return answer;
+        return loop.submit(result -> accept(new WaitingRead(maxRecords, maxBytes, result), maxWait));
     }
 
-    private void accept(Pending request, Duration maxWait) {
-        if (pending != null && !pending.answer().isDone()) {
-            request.answer()
-                    .completeExceptionally(new StreamException.Invalid("another read of this reader is still waiting"));
-            return;
+    private void accept(WaitingRead read, Duration maxWait) {
+        if (waiting != null && !waiting.result().isDone()) {
+            throw new StreamException.Invalid("another read of this reader is still waiting");
         }
         if (closed) {
-            request.answer().completeExceptionally(closedFailure());
+            throw closedFailure();
+        }
+        stopWaiting();
+        waiting = read;
+        if (session == null && reconnect == null && failure == null && !endOfStream && chunks.isEmpty()) {
+            connect(pool.any());
+        }
+        boolean ready = !chunks.isEmpty() || endOfStream || failure != null;
+        (ready ? pool.metrics().readyReads : pool.metrics().awaitedReads).increment();
+        if (ready) {
+            deliver();
             return;
         }
-        pending = request;
-        if (session == null && failure == null && !ended && chunks.isEmpty() && !reconnecting) {
-            connect(peers.any()); // the last read has failed for good: perhaps this one does not
-        }
-        deliver();
-        if (pending == request && maxWait.compareTo(Duration.ofDays(365)) < 0) {
-            CompletableFuture<Boolean> late =
-                    new CompletableFuture<Boolean>().completeOnTimeout(true, maxWait.toNanos(), TimeUnit.NANOSECONDS);
-            late.thenAccept(isLate -> {
-                if (isLate) {
-                    turns.run(() -> giveUp(request));
-                }
-            });
-            // ends the timer, which would hold what was read for as long as it runs
-            request.answer().whenComplete((records, failure) -> late.complete(false));
-        }
+        long nanos = Deadline.after(loop.clock(), maxWait).remainingNanos(loop.clock());
+        waitTimer = loop.schedule(Math.max(0, nanos), () -> {
+            stopWaiting();
+            read.result().complete(Records.NONE);
+        });
     }
 
-    private void giveUp(Pending request) {
-        if (pending == request) {
-            pending = null;
-            request.answer().complete(Records.NONE);
+    private void stopWaiting() {
+        waiting = null;
+        if (waitTimer != null) {
+            waitTimer.cancel();
+            waitTimer = null;
         }
     }
 
     private void deliver() {
-        Pending request = pending;
-        if (request == null) {
-            return;
-        }
-        if (request.answer().isDone()) { // given up: nothing is consumed
-            pending = null;
-            return;
-        }
+        WaitingRead read = waiting;
         Chunk chunk = chunks.peek();
+        StreamException reason = failure;
+        if (read == null || (chunk == null && !endOfStream && reason == null)) {
+            return;
+        }
+        stopWaiting();
         if (chunk != null) {
-            pending = null;
-            give(chunk, request);
-        } else if (ended) {
-            pending = null;
-            request.answer().complete(new Records(List.of(), true));
-        } else if (failure != null) {
-            StreamException reason = failure;
-            pending = null;
+            deliver(chunk, read);
+        } else if (reason == null) {
+            read.result().complete(new Records(List.of(), true));
+        } else if (read.result().completeExceptionally(reason)) {
             failure = null;
-            request.answer().completeExceptionally(reason);
         }
     }
 
-    private void give(Chunk chunk, Pending request) {
+    /** Consumes nothing if the caller has cancelled the read. */
+    private void deliver(Chunk chunk, WaitingRead read) {
         List<ReadRecord> all = chunk.records().records();
-        List<ReadRecord> some = new ArrayList<>();
+        int end = chunk.delivered();
         long bytes = 0;
-        int taken = chunk.taken();
-        while (taken < all.size() && some.size() < request.maxRecords() && bytes < request.maxBytes()) {
-            ReadRecord record = all.get(taken++);
-            some.add(record);
-            bytes += record.content().contentBytes();
+        while (end < all.size() && end - chunk.delivered() < read.maxRecords() && bytes < read.maxBytes()) {
+            bytes += all.get(end++).content().contentBytes();
         }
-        boolean whole = taken == all.size();
-        List<Gap> gaps = chunk.taken() == 0 ? chunk.records().gaps() : List.of();
+        boolean whole = end == all.size();
+        List<Gap> gaps = chunk.delivered() == 0 ? chunk.records().gaps() : List.of();
+        Records records = new Records(
+                all.subList(chunk.delivered(), end),
+                whole && chunk.records().endOfStream(),
+                gaps,
+                chunk.records().batches());
         long before = offset;
-        offset = whole ? chunk.next() : some.get(some.size() - 1).offset() + 1;
-        if (!request.answer()
-                .complete(new Records(
-                        some,
-                        whole && chunk.records().endOfStream(),
-                        gaps,
-                        chunk.records().batches()))) {
+        offset = whole ? chunk.next() : all.get(end - 1).offset() + 1;
+        if (!read.result().complete(records)) {
             offset = before;
             return;
         }
         chunks.remove();
         if (!whole) {
-            chunks.addFirst(new Chunk(chunk.records(), chunk.next(), taken));
-        } else if (session != null) {
-            session.more();
+            chunks.addFirst(new Chunk(chunk.records(), chunk.next(), chunk.bytes(), end));
+            return;
         }
-    }
-
-    private StreamException closedFailure() {
-        return new StreamException.Closed(
-                Outcome.NOT_APPLIED, "the reader of stream %s was closed".formatted(stream.name()));
+        pool.metrics().readAheadBytes.add(-chunk.bytes());
+        if (session != null) {
+            session.requestMore();
+        }
     }
 
     @Override
@@ -346,23 +272,102 @@ final class ProxyReader implements StreamReader {
 
     @Override
     public void close() {
-        turns.run(() -> {
-            if (closed) {
+        loop.post(this::end);
+    }
+
+    private void end() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (session != null) {
+            session.cancel();
+            session = null;
+        }
+        if (reconnect != null) {
+            reconnect.cancel();
+        }
+        chunks.forEach(chunk -> pool.metrics().readAheadBytes.add(-chunk.bytes()));
+        chunks.clear();
+        pool.metrics().readers.add(-1);
+        onClose.accept(this);
+        WaitingRead read = waiting;
+        stopWaiting();
+        if (read != null) {
+            read.result().completeExceptionally(closedFailure());
+        }
+        opened.completeExceptionally(closedFailure());
+    }
+
+    private StreamException closedFailure() {
+        return new StreamException.Closed(
+                Outcome.NOT_APPLIED, "the reader of stream %s was closed; open another".formatted(stream.name()));
+    }
+
+    private final class Session implements ClientResponseObserver<ReadRequest, ReadResponse> {
+        private final ProxyConnection proxy;
+        private @Nullable ClientCallStreamObserver<ReadRequest> call;
+        private boolean responded;
+        private long respondedNanos;
+        private long nextOffset;
+
+        Session(ProxyConnection proxy) {
+            this.proxy = proxy;
+        }
+
+        @Override
+        public void beforeStart(ClientCallStreamObserver<ReadRequest> started) {
+            call = started;
+            // Each chunk of an earlier session requests another response when it is consumed.
+            started.disableAutoRequestWithInitial(Math.max(0, CHUNKS_AHEAD - chunks.size()));
+        }
+
+        void requestMore() {
+            if (call != null) {
+                call.request(1);
+            }
+        }
+
+        void cancel() {
+            if (call != null) {
+                call.cancel("the reader was closed", null);
+            }
+        }
+
+        @Override
+        public void onNext(ReadResponse response) {
+            if (session != this) {
                 return;
             }
-            closed = true;
-            Session last = session;
+            if (responded) {
+                retries.reset();
+            } else {
+                responded = true;
+                respondedNanos = loop.clock().nanos();
+            }
+            ReceivedBatches received = ReceivedBatches.read(response, stream.id(), nextOffset, options);
+            nextOffset = received.next();
+            onChunk(received, response.getSerializedSize(), this);
+        }
+
+        @Override
+        public void onError(Throwable thrown) {
+            if (session != this) {
+                return;
+            }
             session = null;
-            if (last != null) {
-                last.cancel();
+            if (responded && loop.clock().nanos() - respondedNanos >= STABLE_SESSION_NANOS) {
+                retries.reset();
             }
-            Pending request = pending;
-            pending = null;
-            if (request != null) {
-                request.answer().completeExceptionally(closedFailure());
+            if (!endOfStream) {
+                boolean renamed = stream.followRename(thrown);
+                onFailure(Failures.from(thrown), renamed, proxy);
             }
-            opened.completeExceptionally(closedFailure());
-            onClose.accept(this);
-        });
+        }
+
+        @Override
+        public void onCompleted() {
+            onError(Failures.of(proxy.sessionEnded()));
+        }
     }
 }

@@ -1,6 +1,6 @@
 package io.daybook.proxy.client;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.namespace.StreamName;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
@@ -14,14 +14,15 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * A stream behind proxies.
+ * A stream that is reached through proxies. Thread-safe.
  *
- * @param name the one it was found by
+ * @param name the name by which it was found
  */
 record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) implements LogStream {
 
@@ -32,17 +33,17 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<StreamInfo> describe() {
-        return namespace.describe(calls);
+        return namespace.call(calls::describe);
     }
 
     @Override
     public CompletableFuture<Long> tail() {
-        return Futures.own(describe().thenApply(StreamInfo::tail));
+        return namespace.call(() -> calls.describe().thenApply(StreamInfo::tail));
     }
 
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options) {
-        return namespace.openWriter(calls);
+        return namespace.openWriter(calls::describe, options);
     }
 
     @Override
@@ -52,12 +53,12 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
-        return namespace.openReader(calls, start, options);
+        return namespace.openReader(this::verified, start, options);
     }
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
-        return namespace.openCursor(calls, cursor, options);
+        return namespace.openCursor(this::verified, cursor, options);
     }
 
     @Override
@@ -67,7 +68,7 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String cursor) {
-        return namespace.call(() -> calls.deleteCursor(cursor));
+        return namespace.call(() -> calls.deleteCursor(new StreamName(cursor).value()));
     }
 
     @Override
@@ -77,16 +78,18 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<Void> rename(String next) {
-        return namespace.call(() -> calls.rename(name, next));
+        return namespace.call(() -> calls.rename(name, new StreamName(next).value()));
     }
 
     @Override
     public CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
+        Objects.requireNonNull(change, "change must not be null");
         return namespace.call(() -> calls.configure(change));
     }
 
     @Override
     public CompletableFuture<StreamInfo> truncate(StartPosition before) {
+        Objects.requireNonNull(before, "before must not be null");
         return namespace.call(() -> calls.truncate(before));
     }
 
@@ -98,11 +101,22 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
     /** {@code options} do not apply: the proxy that owns the stream seals it. */
     @Override
     public CompletableFuture<StreamInfo> seal(WriterOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
         return namespace.call(calls::seal);
     }
 
     @Override
     public CompletableFuture<StreamInfo> forceClose(long sequence) {
         return namespace.call(() -> calls.forceClose(sequence));
+    }
+
+    /** Checks that the stream still exists, because proxies of early releases ignore the id in a session. */
+    private CompletableFuture<StreamCalls> verified() {
+        return calls.lookUp(true).thenApply(found -> calls);
+    }
+
+    @Override
+    public String toString() {
+        return "stream '" + name + "' (" + id() + ")";
     }
 }

@@ -1,49 +1,61 @@
 package io.daybook.proxy.client;
 
-import io.daybook.proxy.client.Peers.Peer;
 import io.daybook.proxy.proto.WatchRequest;
 import io.daybook.proxy.proto.WatchResponse;
-import io.daybook.proxy.wire.Turns;
+import io.daybook.proxy.wire.Failures;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Hears of changes of names from one proxy after the other. Safe from any thread. */
+/**
+ * Notifies a listener when streams are created, renamed or deleted. It reconnects until it is closed; the first
+ * response of each session makes up for missed notifications.
+ *
+ * <p>Thread safety: {@link #close} may be called from any thread. All state belongs to the loop.
+ */
 final class ProxyWatch implements AutoCloseable {
-    private static final long PAUSE_MILLIS = 500;
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyWatch.class);
 
-    private final Peers peers;
-    private final Runnable changed;
-    private final Consumer<ProxyWatch> onEnd;
-    private final Turns turns; // what follows is for those whose turn it is
+    private final ProxyPool pool;
+    private final Runnable listener;
+    private final Consumer<ProxyWatch> onClose;
+    private final RetrySchedule retries;
     private @Nullable ClientCallStreamObserver<WatchRequest> call;
-    private boolean closed;
+    private volatile boolean closed;
 
-    ProxyWatch(Peers peers, Executor loop, Runnable changed, Consumer<ProxyWatch> onEnd) {
-        this.peers = peers;
-        this.turns = new Turns(loop);
-        this.changed = changed;
-        this.onEnd = onEnd;
+    ProxyWatch(ProxyPool pool, Runnable listener, Consumer<ProxyWatch> onClose) {
+        this.pool = pool;
+        this.listener = listener;
+        this.onClose = onClose;
+        this.retries = new RetrySchedule(pool, () -> "watch the stream names");
     }
 
-    void begin() {
-        turns.run(() -> {
-            if (!closed) {
-                Peer peer = peers.any();
-                peer.watches().watch(WatchRequest.getDefaultInstance(), new Listener(peer));
+    void connect() {
+        if (!closed) {
+            ProxyConnection proxy = pool.any();
+            proxy.admin().watch(WatchRequest.getDefaultInstance(), new Session(proxy));
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        pool.loop().post(() -> {
+            if (call != null) {
+                call.cancel("the watch was closed", null);
             }
+            onClose.accept(this);
         });
     }
 
-    private final class Listener implements ClientResponseObserver<WatchRequest, WatchResponse> {
-        private final Peer peer;
+    private final class Session implements ClientResponseObserver<WatchRequest, WatchResponse> {
+        private final ProxyConnection proxy;
 
-        Listener(Peer peer) {
-            this.peer = peer;
+        Session(ProxyConnection proxy) {
+            this.proxy = proxy;
         }
 
         @Override
@@ -52,35 +64,29 @@ final class ProxyWatch implements AutoCloseable {
         }
 
         @Override
-        public void onNext(WatchResponse news) {
-            turns.run(() -> {
-                if (!closed) {
-                    changed.run();
-                }
-            });
+        public void onNext(WatchResponse response) {
+            retries.reset();
+            if (closed) {
+                return;
+            }
+            try {
+                listener.run();
+            } catch (RuntimeException | Error failure) {
+                LOG.error("a listener for changes of streams failed", failure);
+            }
         }
 
         @Override
-        public void onError(Throwable failure) {
-            peers.avoid(peer);
-            CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-                    .execute(ProxyWatch.this::begin);
+        public void onError(Throwable thrown) {
+            if (!closed) {
+                pool.avoid(proxy);
+                retries.retryLater(Failures.from(thrown), ProxyWatch.this::connect);
+            }
         }
 
         @Override
         public void onCompleted() {
-            onError(new IllegalStateException("a watch does not end by itself"));
+            onError(proxy.sessionEnded());
         }
-    }
-
-    @Override
-    public void close() {
-        turns.run(() -> {
-            closed = true;
-            if (call != null) {
-                call.cancel("the watch was closed", null);
-            }
-        });
-        onEnd.accept(this);
     }
 }

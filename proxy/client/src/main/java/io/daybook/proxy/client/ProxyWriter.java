@@ -1,495 +1,354 @@
 package io.daybook.proxy.client;
 
-import io.daybook.base.exec.Futures;
-import io.daybook.base.time.Clock;
-import io.daybook.base.time.Deadline;
-import io.daybook.proxy.client.Peers.Peer;
+import io.daybook.base.exec.Promise;
 import io.daybook.proxy.client.WaitingAppends.Append;
-import io.daybook.proxy.client.WaitingAppends.Sent;
-import io.daybook.proxy.proto.AppendRequest;
-import io.daybook.proxy.proto.AppendResponse;
-import io.daybook.proxy.wire.Failures;
-import io.daybook.proxy.wire.Messages;
-import io.daybook.proxy.wire.Redirects;
-import io.daybook.proxy.wire.Turns;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
-import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
-import java.time.Duration;
+import io.daybook.stream.TxidMode;
+import io.daybook.stream.record.RecordFormat;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends through a proxy. Small appends travel together while others are under way. Each request has a number, so that it can be sent again, also to another proxy, until it is answered: the stream takes it
- * once. Safe from any thread.
+ * A writer that appends through a proxy. It validates and bounds appends, and orders the other operations against them;
+ * {@link AppendPipeline} sends them.
+ *
+ * <p>Thread safety: the methods of {@link StreamWriter} may be called from any thread. All other state belongs to the
+ * loop.
  */
 final class ProxyWriter implements StreamWriter {
-    private static final int SENT_MAX = 8; // of so many requests of a producer the stream remembers where they went
-    private static final int COMPANY = 2; // with so many under way, small appends wait for others
-    private static final long RECORD_BYTES = 16; // beside its content
-    private static final long QUEUE_BYTES_MAX = 64 << 20;
-    private static final long PAUSE_MILLIS_MIN = 10;
-    private static final long PAUSE_MILLIS_MAX = 2_000;
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    /** What a queued record costs in addition to its content. */
+    private static final long RECORD_OVERHEAD_BYTES = 16;
 
-    private final Peers peers;
+    private final ProxyClientLoop loop;
+    private final ProxyClientMetrics metrics;
     private final StreamCalls stream;
+    private final StreamConfig config;
     private final long epoch;
-    private final long requestBytesMax;
-    private final Clock clock;
-    private final Turns turns; // what follows is for those whose turn it is
-    private final WaitingAppends waiting;
-    private final ArrayDeque<Sent> sent = new ArrayDeque<>();
-    private final List<CompletableFuture<Void>> roomWanted = new ArrayList<>();
-    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private final long queueBytesMax;
+    private final AppendPipeline pipeline;
+    private final Promise<Void> ended;
 
-    // So many of the first in sent may be stored: an earlier session ended before it answered them
-    private int doubtful;
-    private @Nullable Session session;
-    private @Nullable Deadline patience; // since the last answer
-    private long pauseMillis = PAUSE_MILLIS_MIN;
-    private String silent = ""; // address of a proxy
-    private boolean closing;
+    /** The size of the appends that have no result yet. */
+    private final AtomicLong queuedBytes = new AtomicLong();
 
-    private volatile long queuedBytes; // waiting and sent
-    private volatile long committed;
-    private volatile long assigned;
-    private volatile CompletableFuture<?> last = CompletableFuture.completedFuture(null); // handed in
+    private final List<Promise<Void>> awaitingSpace = new ArrayList<>();
+    private final ArrayDeque<Flush> flushes = new ArrayDeque<>();
 
-    ProxyWriter(Peers peers, Executor loop, String name, StreamInfo info, Clock clock) {
-        this.turns = new Turns(loop);
-        this.clock = clock;
-        this.peers = peers;
-        this.stream = new StreamCalls(peers, info.id(), name);
+    /** Operations that were called after a fence that is still in flight. */
+    private final ArrayDeque<Runnable> behindFence = new ArrayDeque<>();
+
+    private boolean fencing;
+    private long acceptedAppends;
+    private long finishedAppends;
+    private long pendingRecords;
+
+    /** Why further operations are rejected; null while the writer is open. */
+    private @Nullable Supplier<StreamException> rejection;
+
+    private boolean sealing;
+    private boolean stopped;
+
+    private volatile long committedTail;
+    private volatile long assignedTail;
+
+    /** Completes when {@code appends} appends have a result. */
+    private record Flush(long appends, CompletableFuture<Void> done) {}
+
+    ProxyWriter(ProxyPool pool, IdleProducers idleProducers, StreamInfo info) {
+        this.loop = pool.loop();
+        this.metrics = pool.metrics();
+        this.stream = new StreamCalls(pool, info.id(), info.name());
+        this.config = info.config();
         this.epoch = info.epoch();
-        this.requestBytesMax = info.config().batchSizeMax().bytes();
-        this.waiting = new WaitingAppends(info.config());
-        this.committed = info.tail();
-        this.assigned = info.tail();
+        this.queueBytesMax = pool.config().queueSizeMax().bytes();
+        this.pipeline = new AppendPipeline(pool, stream, config, idleProducers, new Results());
+        this.ended = loop.promise();
+        this.committedTail = info.tail();
+        this.assignedTail = info.tail();
     }
-
-    // ---- handing in
 
     @Override
     public CompletableFuture<AppendResult> append(LogRecord record) {
-        return append(List.of(record), AppendOptions.DEFAULT);
+        return append(List.of(Objects.requireNonNull(record, "record must not be null")), AppendOptions.DEFAULT);
     }
 
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
+        List<LogRecord> copy = List.copyOf(records);
+        long bytes;
+        try {
+            bytes = validate(copy);
+            reserve(bytes, options.mayWait());
+        } catch (StreamException rejected) {
+            return CompletableFuture.failedFuture(rejected);
+        }
+        boolean conditional = options.expectedOffset() != AppendOptions.ANY_OFFSET
+                || options.fence() != AppendOptions.NO_FENCE
+                || options.producer() != null;
+        Append append = new Append(copy, options, bytes, conditional, loop.promise());
+        inOrder(() -> accept(append));
+        return append.result();
+    }
+
+    /** Applies the limits that the stream's owner would apply, and returns the size of the records in the queue. */
+    private long validate(List<LogRecord> records) {
         if (records.isEmpty()) {
-            return CompletableFuture.failedFuture(new StreamException.Invalid("there is no record to append"));
+            throw new StreamException.Invalid("an append to stream %s has no records".formatted(stream.name()));
         }
-        long content = 0;
+        long queued = 0;
+        long encoded = RecordFormat.HEADER_BYTES;
+        boolean needsTxids = config.txidMode() == TxidMode.APPLICATION;
         for (LogRecord record : records) {
-            content += record.contentBytes();
-        }
-        if (content > requestBytesMax) {
-            return CompletableFuture.failedFuture(new StreamException.TooLarge(
-                    "an append of %d bytes for stream %s is over the limit of %d; nothing was sent"
-                            .formatted(content, stream.name(), requestBytesMax)));
-        }
-        long bytes = content + RECORD_BYTES * records.size();
-        if (queuedBytes + bytes > QUEUE_BYTES_MAX && queuedBytes > 0 && !options.mayWait()) {
-            return CompletableFuture.failedFuture(new StreamException.Throttled(
-                    "%d bytes wait already for stream %s; wait until the writer is writable"
-                            .formatted(queuedBytes, stream.name())));
-        }
-        Append append = new Append(
-                List.copyOf(records),
-                options,
-                bytes,
-                !options.equals(AppendOptions.DEFAULT.withMayWait(options.mayWait())),
-                new CompletableFuture<>());
-        last = append.answer();
-        turns.run(() -> take(append));
-        return Futures.own(append.answer());
-    }
-
-    private void take(Append append) {
-        if (closing) {
-            append.answer().completeExceptionally(closedFailure());
-            return;
-        }
-        queuedBytes += append.bytes();
-        assigned += append.records().size();
-        waiting.add(append);
-        send();
-    }
-
-    private void send() {
-        if (session == null) {
-            if (patience == null && !waiting.isEmpty()) {
-                connect(peers.any());
+            long content = record.contentBytes();
+            if (content > config.recordSizeMax().bytes()) {
+                throw new StreamException.TooLarge(
+                        "a record of %d bytes for stream %s is over the limit of %d; nothing was sent"
+                                .formatted(
+                                        content,
+                                        stream.name(),
+                                        config.recordSizeMax().bytes()));
             }
-            return;
-        }
-        while (sent.size() < SENT_MAX && !waiting.isEmpty()) {
-            if (sent.size() >= COMPANY && !waiting.fillRequest() && !closing) {
-                return; // the next answer sends it
+            if (needsTxids != (record.txid() != LogRecord.NO_TXID)) {
+                throw new StreamException.Invalid(
+                        needsTxids
+                                ? "stream %s requires a txid on every record".formatted(stream.name())
+                                : "stream %s assigns txids itself; append records without one"
+                                        .formatted(stream.name()));
             }
-            Sent next = waiting.next();
-            sent.add(next);
-            session.send(next.message());
+            queued += content + RECORD_OVERHEAD_BYTES;
+            encoded += content;
+        }
+        if (encoded > config.batchSizeMax().bytes()) {
+            throw new StreamException.TooLarge(
+                    "an append of %d bytes to stream %s is over the limit of %d for one batch; append less at once"
+                            .formatted(
+                                    encoded,
+                                    stream.name(),
+                                    config.batchSizeMax().bytes()));
+        }
+        return queued;
+    }
+
+    private void reserve(long bytes, boolean mayWait) {
+        long before = queuedBytes.getAndAdd(bytes);
+        if (!mayWait && before > 0 && before + bytes > queueBytesMax && !ended.isDone()) {
+            queuedBytes.addAndGet(-bytes);
+            throw new StreamException.Throttled(
+                    "the queue of the writer of stream %s is full, with %d bytes; await writable() before the next append"
+                            .formatted(stream.name(), before));
         }
     }
 
-    // ---- answers
-
-    private final class Session implements StreamObserver<AppendResponse> {
-        private final Peer peer;
-        private final StreamObserver<AppendRequest> requests;
-        private boolean begun;
-
-        Session(Peer peer) {
-            this.peer = peer;
-            this.requests = peer.data().appendSession(this);
-        }
-
-        /** The first request says for all which stream is meant, and which proxy has fallen silent, for whoever is to take the stream from it. */
-        void send(AppendRequest request) {
-            if (begun) {
-                requests.onNext(request);
-                return;
+    /** Runs {@code operation} on the loop, after those that were called before it. */
+    private void inOrder(Runnable operation) {
+        loop.post(() -> {
+            if (fencing) {
+                behindFence.add(operation);
+            } else {
+                operation.run();
             }
-            begun = true;
-            requests.onNext(request.toBuilder()
-                    .setStream(stream.name())
-                    .setId(stream.id().value())
-                    .setAvoid(silent)
-                    .build());
-        }
-
-        @Override
-        public void onNext(AppendResponse response) {
-            turns.run(() -> {
-                if (session == this) {
-                    onAnswer(response);
-                }
-            });
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            turns.run(() -> {
-                if (session == this) {
-                    session = null;
-                    onFailure(Failures.from(failure), stream.follow(failure), peer);
-                }
-            });
-        }
-
-        @Override
-        public void onCompleted() {
-            onError(Status.UNAVAILABLE.withDescription("the session ended").asRuntimeException());
-        }
+        });
     }
 
-    private void connect(Peer peer) {
-        Session next = new Session(peer);
-        session = next;
-        for (Sent each : sent) {
-            next.send(each.message());
-        }
-        send();
-    }
-
-    /** A proxy has said something about what was sent, or there is nothing to be said. */
-    private void answered() {
-        patience = null;
-        pauseMillis = PAUSE_MILLIS_MIN;
-        silent = "";
-    }
-
-    private void onAnswer(AppendResponse response) {
-        answered();
-        Sent first = sent.poll();
-        if (first == null) {
+    private void accept(Append append) {
+        Supplier<StreamException> why = rejection;
+        if (why != null) {
+            queuedBytes.addAndGet(-append.bytes());
+            afterPendingAppends().thenRun(() -> append.result().completeExceptionally(why.get()));
             return;
         }
-        doubtful = Math.max(0, doubtful - 1);
-        long offset = response.getFirstOffset();
-        for (Append part : first.parts()) {
-            long end = offset + part.records().size();
-            committed = Math.max(committed, end);
-            AppendResult result = first.number() < 0 || response.getForgotten()
-                    ? Messages.result(response)
-                    : new AppendResult(offset, end - 1, response.getTimestamp());
-            offset = end;
-            queuedBytes -= part.bytes();
-            part.answer().complete(result);
-        }
-        send();
-        makeRoom();
-        endIfDone();
+        acceptedAppends++;
+        pendingRecords += append.records().size();
+        assignedTail = committedTail + pendingRecords;
+        pipeline.add(append);
     }
 
-    private void onFailure(StreamException failure, boolean renamed, Peer peer) {
-        if (sent.isEmpty() && waiting.isEmpty()) {
-            answered();
-            endIfDone();
-            return; // the next append connects again
+    private CompletableFuture<Void> afterPendingAppends() {
+        if (finishedAppends == acceptedAppends && flushes.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
         }
-        if (failure.outcome() == Outcome.UNKNOWN) {
-            doubtful = sent.size();
-        }
-        if (renamed || passes(failure)) {
-            tryLater(failure, peer);
-        } else if (failure.outcome() == Outcome.NOT_APPLIED && !sent.isEmpty()) {
-            answered();
-            refuse(failure);
-            makeRoom();
-            connect(peer);
-            endIfDone();
-        } else {
-            end(failure);
-        }
+        Flush flush = new Flush(acceptedAppends, new CompletableFuture<>());
+        flushes.add(flush);
+        pipeline.flush();
+        return flush.done();
     }
 
-    /** Whether the same may succeed later, or elsewhere. A token that has ended may be renewed in a moment. */
-    private static boolean passes(StreamException failure) {
-        return switch (failure.code()) {
-            case OWNED, OWNERSHIP_LOST, CLOSED, UNAVAILABLE, THROTTLED, READ_STALLED, INTERRUPTED, UNAUTHENTICATED ->
-                true;
-            default -> false;
-        };
+    /** Starts {@code operation} when all earlier appends have a result, unless the writer was closed before. */
+    private <T> Promise<T> afterAppends(Supplier<CompletableFuture<T>> operation) {
+        Promise<T> result = loop.promise();
+        inOrder(() -> result.follow(whenFlushed(operation)));
+        return result;
     }
 
-    private void tryLater(StreamException failure, Peer peer) {
-        Deadline until = patience;
-        if (until == null) {
-            patience = Deadline.after(clock, PATIENCE);
-        } else if (until.expired(clock)) {
-            giveUp(failure);
-            return;
-        }
-        if (failure instanceof StreamException.Unavailable) { // it is ending, or has ended
-            peers.avoid(peer);
-            silent = peer.address();
-        }
-        CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
-                .execute(() -> turns.run(() -> {
-                    if (session == null && !closed.isDone()) {
-                        connect(peers.after(failure, silent));
-                    }
-                }));
-        pauseMillis = Math.min(PAUSE_MILLIS_MAX, pauseMillis * 2);
+    private <T> CompletableFuture<T> whenFlushed(Supplier<CompletableFuture<T>> operation) {
+        Supplier<StreamException> why = rejection;
+        return afterPendingAppends()
+                .thenCompose(flushed -> why == null ? operation.get() : CompletableFuture.failedFuture(why.get()));
     }
 
-    /**
-     * The oldest request was refused. If it had a number of ours, nothing behind it was taken either, since a number is missing: all of that gets new ones. Appends that travelled together
-     * are tried one by one.
-     *
-     * <p>An append that may be stored is certainly missing only if the stream has looked for its number. If somebody else refuses it, that stays open, and the number is not used again.
-     */
-    private void refuse(StreamException failure) {
-        Sent first = sent.remove();
-        if (first.message().hasEncoded()
-                && failure instanceof StreamException.Invalid) { // by a proxy of before, perhaps
-            sent.addFirst(waiting.decoded(first));
-            return;
-        }
-        boolean open = doubtful > 0 && !Redirects.restsOnWhatIsStored(failure);
-        boolean forgotten = failure instanceof StreamException.UnknownProducer && first.number() > 0;
-        List<Append> again = new ArrayList<>();
-        if (open) {
-            sent.addFirst(first);
-            failDoubtful(failure);
-        } else if (forgotten) { // we have been silent for so long
-            again.addAll(first.parts());
-        } else if (first.parts().size() == 1) {
-            fail(first.parts().get(0), failure);
-        } else {
-            first.parts()
-                    .forEach(part ->
-                            again.add(new Append(part.records(), part.options(), part.bytes(), true, part.answer())));
-        }
-        if (first.number() < 0 && !open) {
-            doubtful = Math.max(0, doubtful - 1);
-            return;
-        }
-        sent.forEach(each -> again.addAll(each.parts()));
-        sent.clear();
-        doubtful = 0;
-        if (open || forgotten) {
-            waiting.renumber();
-        } else {
-            waiting.numberFrom(first.number());
-        }
-        waiting.putBack(again);
+    @Override
+    public CompletableFuture<Void> flush() {
+        return afterAppends(() -> CompletableFuture.completedFuture(null));
     }
 
-    /** Nobody has taken anything for too long. The next append tries anew, under other numbers: some of these may be taken yet. */
-    private void giveUp(StreamException failure) {
-        answered();
-        failSent(failure);
-        waiting.renumber();
-        StreamException unsent = new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "the append was not sent: " + failure.getMessage(), failure);
-        waiting.removeAll().forEach(append -> fail(append, unsent));
-        makeRoom();
-        endIfDone();
+    @Override
+    public CompletableFuture<Long> barrier() {
+        return afterAppends(stream::barrier);
     }
 
-    private void failSent(StreamException failure) {
-        if (failure.outcome() == Outcome.NOT_APPLIED) {
-            failDoubtful(failure);
+    /** Later appends wait for the fence, which is a call of its own, so that they cannot overtake it. */
+    @Override
+    public CompletableFuture<Long> fence(long value) {
+        if (value < 0) {
+            return CompletableFuture.failedFuture(
+                    new StreamException.Invalid("a fence is 0 or more, not %d".formatted(value)));
         }
-        doubtful = 0;
-        sent.forEach(each -> each.parts().forEach(part -> fail(part, failure)));
-        sent.clear();
+        Promise<Long> result = loop.promise();
+        inOrder(() -> {
+            fencing = true;
+            CompletableFuture<Long> fenced = whenFlushed(() -> stream.fence(value));
+            result.follow(fenced);
+            fenced.whenComplete((tail, failure) -> loop.post(this::endFencing));
+        });
+        return result;
     }
 
-    private void failDoubtful(StreamException failure) {
-        String why = "the append may be stored, but nobody can tell now: " + failure.getMessage();
-        StreamException unknown = new StreamException.Unavailable(Outcome.UNKNOWN, why, failure);
-        for (; doubtful > 0; doubtful--) {
-            sent.remove().parts().forEach(part -> fail(part, unknown));
+    private void endFencing() {
+        fencing = false;
+        while (!fencing && !behindFence.isEmpty()) {
+            behindFence.remove().run();
         }
     }
 
-    private void fail(Append append, StreamException failure) {
-        queuedBytes -= append.bytes();
-        append.answer().completeExceptionally(failure);
+    @Override
+    public CompletableFuture<Long> lastSequence(long producer) {
+        return afterAppends(() -> stream.lastSequence(producer));
     }
 
-    // ---- the end
-
-    private void end(StreamException failure) {
-        closing = true;
-        failSent(failure);
-        waiting.removeAll().forEach(append -> fail(append, closedFailure()));
-        makeRoom();
-        closed.completeExceptionally(failure);
+    @Override
+    public CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
+        Objects.requireNonNull(attempt, "attempt must not be null");
+        return afterAppends(() -> stream.resolve(attempt));
     }
 
-    private void endIfDone() {
-        if (closing && sent.isEmpty() && waiting.isEmpty() && !closed.isDone()) {
-            Session ended = session;
-            session = null;
-            if (ended != null) {
-                ended.requests.onCompleted();
-            }
-            closed.complete(null);
+    @Override
+    public CompletableFuture<Void> roll() {
+        return CompletableFuture.failedFuture(new StreamException.Unsupported(
+                "a proxy rolls segments by itself; configure the segment size or age of the stream instead", null));
+    }
+
+    @Override
+    public CompletableFuture<Void> writable() {
+        if (hasSpace() || ended.isDone()) {
+            return CompletableFuture.completedFuture(null);
         }
+        return loop.submit(space -> {
+            awaitingSpace.add(space);
+            onProgress();
+        });
     }
 
-    private StreamException closedFailure() {
-        return new StreamException.Closed(
-                Outcome.NOT_APPLIED, "the writer of stream %s was closed; open another".formatted(stream.name()));
+    private boolean hasSpace() {
+        return queuedBytes.get() <= queueBytesMax / 2;
     }
 
     @Override
     public CompletableFuture<Void> close() {
-        turns.run(() -> {
-            closing = true;
-            send();
-            endIfDone();
+        inOrder(() -> {
+            if (rejection == null) {
+                rejection = () -> closedFailure(Outcome.NOT_APPLIED, "closed");
+                pipeline.flush();
+                onProgress();
+            }
         });
         return closed();
     }
 
     @Override
     public CompletableFuture<Void> seal() {
-        CompletableFuture<Void> begun = new CompletableFuture<>();
-        turns.run(() -> {
-            if (closing) {
-                begun.completeExceptionally(closedFailure());
-            } else {
-                begun.complete(null);
+        Promise<Void> result = loop.promise();
+        inOrder(() -> {
+            if (sealing) {
+                result.follow(ended);
+                return;
             }
+            if (rejection != null) {
+                result.completeExceptionally(rejection.get());
+                return;
+            }
+            sealing = true;
+            rejection = () -> new StreamException.SealedStream("stream %s is sealed".formatted(stream.name()));
+            result.follow(ended);
+            pipeline.flush();
+            onProgress();
         });
-        return Futures.own(begun.thenCompose(open -> close())
-                .thenCompose(done -> stream.seal())
-                .thenRun(() -> {}));
+        return result;
     }
 
     @Override
     public void abort() {
-        turns.run(() -> {
-            Session ended = session;
-            session = null;
-            if (ended != null) {
-                ended.requests.onError(Status.CANCELLED.asRuntimeException());
-            }
-            if (!closed.isDone()) {
-                closed.complete(null);
-                end(new StreamException.Closed(
-                        Outcome.UNKNOWN, "the writer of stream %s was aborted".formatted(stream.name())));
-            }
+        loop.post(() -> {
+            stop(closedFailure(Outcome.UNKNOWN, "aborted"), () -> closedFailure(Outcome.NOT_APPLIED, "aborted"));
+            ended.complete(null);
         });
     }
 
     @Override
     public CompletableFuture<Void> closed() {
-        return Futures.own(closed);
+        return loop.copyOf(ended);
     }
 
-    // ---- what callers ask
-
-    private void makeRoom() {
-        if (queuedBytes < QUEUE_BYTES_MAX / 2 || closing) {
-            List<CompletableFuture<Void>> told = List.copyOf(roomWanted);
-            roomWanted.clear();
-            told.forEach(each -> each.complete(null));
+    private void stop(StreamException sentFailure, Supplier<StreamException> why) {
+        if (!stopped) {
+            stopped = true;
+            rejection = why;
+            pipeline.abort(sentFailure, why.get());
+            onProgress();
         }
     }
 
-    @Override
-    public CompletableFuture<Void> writable() {
-        CompletableFuture<Void> room = new CompletableFuture<>();
-        turns.run(() -> {
-            roomWanted.add(room);
-            makeRoom();
-        });
-        return room;
+    /** Completes whatever has waited for results or for space. */
+    private void onProgress() {
+        assignedTail = committedTail + pendingRecords;
+        while (!flushes.isEmpty() && flushes.element().appends() <= finishedAppends) {
+            flushes.remove().done().complete(null);
+        }
+        if (!awaitingSpace.isEmpty() && (hasSpace() || rejection != null)) {
+            List<Promise<Void>> waiters = List.copyOf(awaitingSpace);
+            awaitingSpace.clear();
+            waiters.forEach(waiter -> waiter.complete(null));
+        }
+        if (rejection != null && !stopped && pipeline.isIdle()) {
+            stopped = true;
+            pipeline.finish();
+            if (sealing) {
+                ended.follow(stream.seal().thenRun(() -> {}));
+            } else {
+                ended.complete(null);
+            }
+        }
     }
 
-    @Override
-    public CompletableFuture<Void> flush() {
-        return last.handle((done, failure) -> null);
-    }
-
-    @Override
-    public CompletableFuture<Long> barrier() {
-        return Futures.own(flush().thenCompose(done -> stream.barrier()));
-    }
-
-    @Override
-    public CompletableFuture<Long> fence(long value) {
-        return Futures.own(flush().thenCompose(done -> stream.fence(value)));
-    }
-
-    @Override
-    public CompletableFuture<Long> lastSequence(long producer) {
-        return Futures.own(flush().thenCompose(done -> stream.lastSequence(producer)));
-    }
-
-    /** Appends of this writer have numbers, and need no such question; those of others may. */
-    @Override
-    public CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
-        return Futures.own(stream.resolve(attempt));
-    }
-
-    /** The proxy begins new segments when it is time. */
-    @Override
-    public CompletableFuture<Void> roll() {
-        return CompletableFuture.failedFuture(
-                new StreamException.Unsupported("a proxy begins new segments by itself", null));
+    private StreamException closedFailure(Outcome outcome, String how) {
+        return new StreamException.Closed(
+                outcome, "the writer of stream %s was %s; open another".formatted(stream.name(), how));
     }
 
     @Override
@@ -497,20 +356,59 @@ final class ProxyWriter implements StreamWriter {
         return stream.id();
     }
 
-    /** The stream's when this writer was opened: its owner is a proxy, and may change. */
+    /** Returns the stream's epoch when this writer was opened. The owner is a proxy, and may change. */
     @Override
     public long epoch() {
         return epoch;
     }
 
-    /** As far as nobody else appends. */
+    /** Does not account for the appends of other writers since this one's last result. */
     @Override
     public long assignedTail() {
-        return Math.max(assigned, committed);
+        return Math.max(assignedTail, committedTail);
     }
 
     @Override
     public long committedTail() {
-        return committed;
+        return committedTail;
+    }
+
+    private final class Results implements AppendPipeline.Listener {
+        @Override
+        public void onStored(Append append, AppendResult result) {
+            committedTail = Math.max(committedTail, result.lastOffset() + 1);
+            onFinished(append);
+            append.result().complete(result);
+        }
+
+        @Override
+        public void onFailed(Append append, StreamException failure) {
+            metrics.appendFailures.count(failure);
+            onFinished(append);
+            assignedTail = committedTail + pendingRecords;
+            append.result().completeExceptionally(failure);
+        }
+
+        private void onFinished(Append append) {
+            queuedBytes.addAndGet(-append.bytes());
+            pendingRecords -= append.records().size();
+            finishedAppends++;
+        }
+
+        @Override
+        public void onProgress() {
+            ProxyWriter.this.onProgress();
+        }
+
+        @Override
+        public void onBroken(StreamException failure) {
+            stop(failure, () -> switch (failure.code()) {
+                case DELETED -> new StreamException.Deleted(Outcome.NOT_APPLIED, String.valueOf(failure.getMessage()));
+                case SEALED -> new StreamException.SealedStream(String.valueOf(failure.getMessage()));
+                default ->
+                    closedFailure(Outcome.NOT_APPLIED, "closed after a failure (%s)".formatted(failure.getMessage()));
+            });
+            ended.completeExceptionally(failure);
+        }
     }
 }

@@ -18,24 +18,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an answer brought whose records may be in batches as they are stored. These are checked here as a reader of ledgers checks them, since no proxy has looked into them.
+ * The content of one read response. Batches that arrive as they are stored are verified here, because the proxy has not
+ * decoded them.
  *
- * @param records decoded, unless the reader's options want batches
- * @param next offset behind them
- * @param failure why the next batch cannot be read, or null
+ * @param records decoded, unless the reader's options request stored batches
+ * @param next the offset after them
+ * @param timestamp of the last record, or 0 if there is none
+ * @param failure why the batch at {@code next} cannot be read, or null
  */
-record ReceivedBatches(Records records, long next, @Nullable StreamException failure) {
+record ReceivedBatches(
+        Records records,
+        long next,
+        long timestamp,
+        @Nullable StreamException failure) {
 
-    /** @param offset where the reader is */
+    /** Decodes a response that should continue at {@code offset}. */
     static ReceivedBatches read(ReadResponse response, StreamId stream, long offset, ReaderOptions options) {
         Records plain = Messages.records(response);
         if (response.getBatchesCount() == 0) {
-            return new ReceivedBatches(plain, response.getNext(), null);
+            int count = response.getRecordsCount();
+            long timestamp = count == 0 ? 0 : response.getRecords(count - 1).getTimestamp();
+            return new ReceivedBatches(plain, response.getNext(), timestamp, null);
         }
         List<Gap> gaps = new ArrayList<>(plain.gaps());
         long next = gaps.isEmpty() ? offset : gaps.get(gaps.size() - 1).to();
         List<ReadRecord> records = new ArrayList<>();
         List<StoredBatch> batches = new ArrayList<>();
+        long timestamp = 0;
         for (ByteString bytes : response.getBatchesList()) {
             try (RecordBatch batch = RecordBatch.parse(Unpooled.wrappedBuffer(bytes.toByteArray()))) {
                 check(batch.header(), stream, next, records.isEmpty() && batches.isEmpty());
@@ -45,11 +54,12 @@ record ReceivedBatches(Records records, long next, @Nullable StreamException fai
                     records.addAll(batch.records(next));
                 }
                 next = batch.header().endOffset();
+                timestamp = batch.header().timestamp();
             } catch (StreamException.Corrupt | StreamException.Unsupported refused) {
-                return new ReceivedBatches(new Records(records, false, gaps, batches), next, refused);
+                return new ReceivedBatches(new Records(records, false, gaps, batches), next, timestamp, refused);
             }
         }
-        return new ReceivedBatches(new Records(records, plain.endOfStream(), gaps, batches), next, null);
+        return new ReceivedBatches(new Records(records, plain.endOfStream(), gaps, batches), next, timestamp, null);
     }
 
     private static void check(BatchHeader header, StreamId stream, long next, boolean first) {

@@ -1,7 +1,6 @@
 package io.daybook.proxy.client;
 
 import io.daybook.base.exec.Futures;
-import io.daybook.proxy.client.Peers.Peer;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.UnaryCall;
 import io.daybook.stream.StreamException;
@@ -16,7 +15,7 @@ import java.util.function.Predicate;
  * One call that changes a stream and may be sent to several proxies. A proxy that did not respond can still apply the
  * request, at any later time, so every request must be harmless as a duplicate.
  *
- * <p>Thread safety: safe from any thread.
+ * <p>Thread safety: belongs to the loop.
  */
 final class RetriedChange<T> {
     /** No name has this version, so a proxy responds with the current one and changes nothing. */
@@ -24,13 +23,13 @@ final class RetriedChange<T> {
 
     private static final int CONFLICTS_MAX = 100;
 
-    private final Peers peers;
+    private final ProxyPool pool;
     private final Predicate<Throwable> followsRename;
-    private volatile boolean inDoubt;
+    private boolean inDoubt;
 
     /** Creates a change. {@code followsRename} tells whether a failure has given the request a new stream name. */
-    RetriedChange(Peers peers, Predicate<Throwable> followsRename) {
-        this.peers = peers;
+    RetriedChange(ProxyPool pool, Predicate<Throwable> followsRename) {
+        this.pool = pool;
         this.followsRename = followsRename;
     }
 
@@ -40,9 +39,10 @@ final class RetriedChange<T> {
     }
 
     /** Sends a request that is idempotent because it carries the id of its stream. */
-    CompletableFuture<T> send(BiConsumer<Peer, StreamObserver<T>> call) {
-        return peers.ask(
-                (peer, response) -> UnaryCall.start(call, peer).whenComplete((value, failure) -> {
+    CompletableFuture<T> send(BiConsumer<ProxyConnection, StreamObserver<T>> call) {
+        return RetriedCall.send(
+                pool,
+                (proxy, response) -> UnaryCall.start(call, proxy).whenComplete((value, failure) -> {
                     if (failure == null) {
                         response.onNext(value);
                         return;
@@ -56,12 +56,15 @@ final class RetriedChange<T> {
     }
 
     /** Sends a request that another request could undo, on the condition that the stream's name keeps its version. */
-    CompletableFuture<T> sendAtNameVersion(LongFunction<BiConsumer<Peer, StreamObserver<T>>> call) {
-        return sendAgainOnConflict(peers.ask(call.apply(UNKNOWN_VERSION), followsRename), call, CONFLICTS_MAX);
+    CompletableFuture<T> sendAtNameVersion(LongFunction<BiConsumer<ProxyConnection, StreamObserver<T>>> call) {
+        return sendAgainOnConflict(
+                RetriedCall.send(pool, call.apply(UNKNOWN_VERSION), followsRename), call, CONFLICTS_MAX);
     }
 
     private CompletableFuture<T> sendAgainOnConflict(
-            CompletableFuture<T> attempt, LongFunction<BiConsumer<Peer, StreamObserver<T>>> call, int conflictsLeft) {
+            CompletableFuture<T> attempt,
+            LongFunction<BiConsumer<ProxyConnection, StreamObserver<T>>> call,
+            int conflictsLeft) {
         return attempt.exceptionallyCompose(thrown -> {
             if (!(Futures.cause(thrown) instanceof StreamException.ConditionFailed conflict)) {
                 return CompletableFuture.failedFuture(thrown);

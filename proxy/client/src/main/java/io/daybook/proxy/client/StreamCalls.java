@@ -2,7 +2,6 @@ package io.daybook.proxy.client;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.SystemClock;
-import io.daybook.proxy.client.Peers.Peer;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CursorList;
 import io.daybook.proxy.proto.CursorRequest;
@@ -40,14 +39,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
-/** Asks proxies about one stream, which stays the same under whatever name others give it. Safe from any thread. */
+/**
+ * The calls with a single response for one stream, which is addressed by its id and followed across renames.
+ *
+ * <p>Thread safety: calls belong to the loop. {@link #id} and {@link #name} may be called from any thread.
+ */
 final class StreamCalls {
-    private final Peers peers;
+    private final ProxyPool pool;
     private final StreamId id;
     private volatile String name;
 
-    StreamCalls(Peers peers, StreamId id, String name) {
-        this.peers = peers;
+    StreamCalls(ProxyPool pool, StreamId id, String name) {
+        this.pool = pool;
         this.id = id;
         this.name = name;
     }
@@ -56,13 +59,13 @@ final class StreamCalls {
         return id;
     }
 
-    /** What the stream is called now, as far as this process has heard. */
+    /** Returns the latest known name of the stream. */
     String name() {
         return name;
     }
 
-    /** Whether {@code thrown} says that the stream has another name now; that is used from then on. */
-    boolean follow(Throwable thrown) {
+    /** Adopts the new name that {@code thrown} reports, and returns whether it reports one. */
+    boolean followRename(Throwable thrown) {
         String next = Failures.newName(thrown);
         if (!next.isEmpty()) {
             name = next;
@@ -70,30 +73,37 @@ final class StreamCalls {
         return !next.isEmpty();
     }
 
-    private <T> CompletableFuture<T> ask(BiConsumer<Peer, StreamObserver<T>> call) {
-        return peers.ask(call, this::follow);
+    private <T> CompletableFuture<T> send(BiConsumer<ProxyConnection, StreamObserver<T>> call) {
+        return RetriedCall.send(pool, call, this::followRename);
     }
 
     CompletableFuture<StreamInfo> describe() {
-        return this.<Stream>ask((peer, answer) -> peer.admin().describe(request(name), answer))
+        return lookUp(false).thenApply(Messages::info);
+    }
+
+    /** Describes the stream. With {@code idOnly}, the proxy returns only the name and the id, and needs no bookies. */
+    CompletableFuture<Stream> lookUp(boolean idOnly) {
+        return this.<Stream>send((proxy, response) -> proxy.admin()
+                        .describe(request(name).toBuilder().setIdOnly(idOnly).build(), response))
                 .thenApply(found -> {
-                    if (found.getId() != id.value()) { // from a proxy that looks at names only
+                    // Proxies of early releases ignore the id.
+                    if (found.getId() != id.value()) {
                         throw new StreamException.Deleted(
                                 Outcome.NOT_APPLIED,
                                 "the stream that was called %s is gone, and another one has its name".formatted(name));
                     }
-                    return Messages.info(found);
+                    return found;
                 });
     }
 
     CompletableFuture<Long> barrier() {
-        return this.<TailResponse>ask((peer, answer) -> peer.data()
+        return this.<TailResponse>send((proxy, response) -> proxy.data()
                         .tail(
                                 TailRequest.newBuilder()
                                         .setStream(name)
                                         .setId(id.value())
                                         .build(),
-                                answer))
+                                response))
                 .thenApply(end -> {
                     if (end.getSealed()) {
                         throw new StreamException.SealedStream(
@@ -104,22 +114,23 @@ final class StreamCalls {
     }
 
     CompletableFuture<Long> fence(long value) {
-        return this.<TailResponse>ask((peer, answer) -> peer.admin()
+        return this.<TailResponse>send((proxy, response) -> proxy.admin()
                         .fence(
                                 FenceRequest.newBuilder()
                                         .setStream(name)
                                         .setId(id.value())
                                         .setFence(value)
                                         .build(),
-                                answer))
+                                response))
                 .thenApply(TailResponse::getTail);
     }
 
     CompletableFuture<StreamInfo> seal() {
-        RetriedChange<Stream> change = new RetriedChange<>(peers, this::follow);
+        RetriedChange<Stream> change = new RetriedChange<>(pool, this::followRename);
         // Describes first, because proxies of early releases ignore the id and would seal whatever has the name.
         return describe()
-                .thenCompose(info -> change.send((peer, answer) -> peer.admin().seal(request(name), answer)))
+                .thenCompose(
+                        info -> change.send((proxy, response) -> proxy.admin().seal(request(name), response)))
                 .thenApply(Messages::info)
                 .exceptionallyCompose(
                         failure -> change.inDoubt() && Futures.cause(failure) instanceof StreamException.SealedStream
@@ -129,8 +140,8 @@ final class StreamCalls {
 
     /** Deletes the stream if it is still called {@code expectedName}. */
     CompletableFuture<StreamInfo> delete(String expectedName) {
-        RetriedChange<Stream> change = new RetriedChange<>(peers, failure -> false);
-        return change.send((peer, answer) -> peer.admin().delete(request(expectedName), answer))
+        RetriedChange<Stream> change = new RetriedChange<>(pool, failure -> false);
+        return change.send((proxy, response) -> proxy.admin().delete(request(expectedName), response))
                 .exceptionallyCompose(change::failure)
                 .thenApply(Messages::info);
     }
@@ -142,28 +153,28 @@ final class StreamCalls {
                 .setId(id.value())
                 .setName(next)
                 .build();
-        RetriedChange<RenameResponse> change = new RetriedChange<>(peers, failure -> false);
-        return change.sendAtNameVersion(version -> (peer, answer) -> peer.admin()
-                        .rename(request.toBuilder().setNameVersion(version).build(), answer))
+        RetriedChange<RenameResponse> change = new RetriedChange<>(pool, failure -> false);
+        return change.sendAtNameVersion(version -> (proxy, response) -> proxy.admin()
+                        .rename(request.toBuilder().setNameVersion(version).build(), response))
                 .exceptionallyCompose(change::failure)
                 .thenRun(() -> name = next);
     }
 
     CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> update) {
-        RetriedChange<Stream> change = new RetriedChange<>(peers, this::follow);
+        RetriedChange<Stream> change = new RetriedChange<>(pool, this::followRename);
         return describe().thenCompose(current -> {
             ConfigureRequest request = ConfigureRequest.newBuilder()
                     .setId(id.value())
                     .setBefore(Messages.of(current.config()))
                     .setAfter(Messages.of(update.apply(current.config())))
                     .build();
-            return change.sendAtNameVersion(version -> (peer, answer) -> peer.admin()
+            return change.sendAtNameVersion(version -> (proxy, response) -> proxy.admin()
                             .configure(
                                     request.toBuilder()
                                             .setStream(name)
                                             .setNameVersion(version)
                                             .build(),
-                                    answer))
+                                    response))
                     .exceptionallyCompose(change::failure)
                     .thenApply(Messages::info);
         });
@@ -201,25 +212,25 @@ final class StreamCalls {
                 .setFixedPositionOnly(true)
                 .setClientTimeMs(clientMillis)
                 .build();
-        return this.<Stream>ask((peer, answer) -> peer.admin()
-                        .truncate(request.toBuilder().setStream(name).build(), answer))
+        return this.<Stream>send((proxy, response) -> proxy.admin()
+                        .truncate(request.toBuilder().setStream(name).build(), response))
                 .thenApply(Messages::info);
     }
 
     CompletableFuture<StreamInfo> forceClose(long sequence) {
-        return this.<Stream>ask((peer, answer) -> peer.admin()
+        return this.<Stream>send((proxy, response) -> proxy.admin()
                         .forceClose(
                                 ForceCloseRequest.newBuilder()
                                         .setStream(name)
                                         .setId(id.value())
                                         .setSegment(sequence)
                                         .build(),
-                                answer))
+                                response))
                 .thenApply(Messages::info);
     }
 
     CompletableFuture<List<CursorInfo>> cursors() {
-        return this.<CursorList>ask((peer, answer) -> peer.cursors().list(request(name), answer))
+        return this.<CursorList>send((proxy, response) -> proxy.cursors().list(request(name), response))
                 .thenApply(list -> list.getCursorsList().stream()
                         .map(cursor -> new CursorInfo(
                                 cursor.getName(),
@@ -233,16 +244,16 @@ final class StreamCalls {
     CompletableFuture<Boolean> deleteCursor(String cursor) {
         CursorRequest request =
                 CursorRequest.newBuilder().setId(id.value()).setCursor(cursor).build();
-        RetriedChange<DeleteCursorResponse> change = new RetriedChange<>(peers, this::follow);
-        return change.sendAtNameVersion(version -> (peer, answer) -> peer.cursors()
+        RetriedChange<DeleteCursorResponse> change = new RetriedChange<>(pool, this::followRename);
+        return change.sendAtNameVersion(version -> (proxy, response) -> proxy.cursors()
                         .delete(
                                 request.toBuilder()
                                         .setStream(name)
                                         .setNameVersion(version)
                                         .build(),
-                                answer))
+                                response))
                 .exceptionallyCompose(change::failure)
-                .thenApply(response -> response.getDeleted() || change.inDoubt());
+                .thenApply(result -> result.getDeleted() || change.inDoubt());
     }
 
     private StreamRequest request(String stream) {
@@ -250,26 +261,26 @@ final class StreamCalls {
     }
 
     CompletableFuture<Long> lastSequence(long producer) {
-        return this.<LastSequenceResponse>ask((peer, answer) -> peer.data()
+        return this.<LastSequenceResponse>send((proxy, response) -> proxy.data()
                         .lastSequence(
                                 LastSequenceRequest.newBuilder()
                                         .setStream(name)
                                         .setId(id.value())
                                         .setProducer(producer)
                                         .build(),
-                                answer))
+                                response))
                 .thenApply(LastSequenceResponse::getSequence);
     }
 
     CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
-        return this.<ResolveResponse>ask((peer, answer) -> peer.data()
+        return this.<ResolveResponse>send((proxy, response) -> proxy.data()
                         .resolve(
                                 ResolveRequest.newBuilder()
                                         .setStream(name)
                                         .setId(id.value())
                                         .setAppend(Messages.of(attempt))
                                         .build(),
-                                answer))
+                                response))
                 .thenApply(found -> found.getMissing()
                         ? Optional.empty()
                         : Optional.of(

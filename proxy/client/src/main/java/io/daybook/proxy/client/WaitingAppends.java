@@ -1,5 +1,6 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.proxy.proto.AppendRequest;
@@ -15,43 +16,64 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
-/** Appends that wait to be sent, and the requests that are made of them: small ones travel together, and each request has the number after that of the one before. For one thread. */
+/**
+ * The appends of one writer that have not been sent, and the batching of them into requests. Requests get consecutive
+ * sequence numbers of an anonymous producer, unless the application names its own.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
 final class WaitingAppends {
-    private static final int TOGETHER_BYTES_MAX = 128 << 10;
-    private static final int TOGETHER_RECORDS = 10_000;
-    private static final int ENCODED_BYTES_MIN = 1 << 10; // less is no work for a proxy
+    /** The sequence number of a request whose producer is the application's. */
+    static final long NO_SEQUENCE = -1;
+
+    private static final int BATCH_RECORDS_MAX = 10_000;
+
+    /** Smaller requests are cheap for the proxy to encode. */
+    private static final int ENCODED_BYTES_MIN = 1 << 10;
+
+    private static final Entropy ENTROPY = new SecureEntropy();
 
     private final Codec codec;
-    private final long togetherBytes; // several appends in a request have no more
-    private final Entropy entropy = new SecureEntropy();
+    private final long batchBytesMax;
     private final ArrayDeque<Append> appends = new ArrayDeque<>();
-    private long bytes; // of all
-    private long producer = entropy.nextLong();
-    private long sequence; // of the next request
-    private boolean encodes = true; // records, so that the proxy need not
+    private long bytes;
+    private long producer = ENTROPY.nextLong();
+    private long nextSequence;
+    private boolean encodes = true;
 
-    /** @param stream how it is kept */
-    WaitingAppends(StreamConfig stream) {
+    WaitingAppends(StreamConfig stream, DataSize targetBatchSize) {
         this.codec = stream.codec();
-        // records grow by their lengths
-        this.togetherBytes = Math.min(TOGETHER_BYTES_MAX, stream.batchSizeMax().bytes() / 2);
+        // Leaves room for the framing of the records.
+        this.batchBytesMax =
+                Math.min(targetBatchSize.bytes(), stream.batchSizeMax().bytes() / 2);
     }
 
-    /** @param alone whether it must have a request for itself */
+    /**
+     * One call of the application.
+     *
+     * @param alone whether it must not share a request with other appends
+     */
     record Append(
             List<LogRecord> records,
             AppendOptions options,
             long bytes,
             boolean alone,
-            CompletableFuture<AppendResult> answer) {}
+            CompletableFuture<AppendResult> result) {
+
+        Append isolated() {
+            return new Append(records, options, bytes, true, result);
+        }
+    }
 
     /**
-     * A request, which is sent until it is answered.
+     * A request, which is resent until it has a response.
      *
-     * @param number ours, or −1 where the caller numbers its appends
+     * @param sequence that of the anonymous producer, or {@link #NO_SEQUENCE}
+     * @param createdNanos when it was first sent
      */
-    record Sent(List<Append> parts, long number, AppendRequest message) {}
+    record Batch(List<Append> parts, int records, long sequence, AppendRequest message, long createdNanos) {}
 
     void add(Append append) {
         appends.add(append);
@@ -62,20 +84,20 @@ final class WaitingAppends {
         return appends.isEmpty();
     }
 
-    /** Whether to wait for more would make no larger request. */
-    boolean fillRequest() {
-        return bytes >= togetherBytes;
+    /** Returns whether waiting for more appends would not make the next request larger. */
+    boolean fillsBatch() {
+        return bytes >= batchBytesMax;
     }
 
-    /** A request of what waits longest, with what may travel with it. */
-    Sent next() {
+    /** Removes the oldest append and those that can share its request. */
+    Batch nextBatch(long nowNanos) {
         List<Append> parts = new ArrayList<>();
         List<LogRecord> records = new ArrayList<>();
         long size = 0;
         while (!appends.isEmpty()) {
             Append next = appends.element();
-            boolean first = parts.isEmpty();
-            if (!first && (next.alone() || size + next.bytes() > togetherBytes || records.size() > TOGETHER_RECORDS)) {
+            boolean fits = size + next.bytes() <= batchBytesMax && records.size() <= BATCH_RECORDS_MAX;
+            if (!parts.isEmpty() && (next.alone() || !fits)) {
                 break;
             }
             appends.remove();
@@ -88,46 +110,60 @@ final class WaitingAppends {
         }
         bytes -= size;
         AppendOptions options = parts.get(0).options();
-        long number = options.producer() != null ? -1 : sequence++;
+        long sequence = options.producer() != null ? NO_SEQUENCE : nextSequence++;
         AppendRequest message = Messages.append(
-                        encodes && size >= ENCODED_BYTES_MIN ? encoded(records) : records,
-                        number < 0 ? options : options.withProducer(new ProducerSequence(producer, 0, number)))
+                        encodes && size >= ENCODED_BYTES_MIN ? encode(records) : records,
+                        sequence == NO_SEQUENCE
+                                ? options
+                                : options.withProducer(new ProducerSequence(producer, 0, sequence)))
                 .build();
-        return new Sent(parts, number, message);
+        return new Batch(parts, records.size(), sequence, message, nowNanos);
     }
 
-    /** As the stream will have them, so that the proxy need not encode and compress; those with txids depend on each other, and are left as they are. */
-    private List<LogRecord> encoded(List<LogRecord> records) {
+    /** Encodes and compresses the records for the proxy. Records with txids depend on their predecessors. */
+    private List<LogRecord> encode(List<LogRecord> records) {
         return records.stream().allMatch(record -> record.txid() == LogRecord.NO_TXID)
                 ? EncodedRecords.encode(records, codec)
                 : records;
     }
 
-    /** The same request with plain records, which all are from now on. */
-    Sent decoded(Sent request) {
+    /** Returns the same request with plain records, and stops encoding, for a proxy that predates encoded requests. */
+    Batch withoutEncoding(Batch batch) {
         encodes = false;
-        AppendRequest.Builder next = request.message().toBuilder().clearEncoded();
-        request.parts().forEach(part -> part.records().forEach(record -> next.addRecords(Messages.of(record))));
-        return new Sent(request.parts(), request.number(), next.build());
+        AppendRequest.Builder plain = batch.message().toBuilder().clearEncoded();
+        batch.parts().forEach(part -> part.records().forEach(record -> plain.addRecords(Messages.of(record))));
+        return new Batch(batch.parts(), batch.records(), batch.sequence(), plain.build(), batch.createdNanos());
     }
 
-    /** Puts {@code all} before what waits. */
-    void putBack(List<Append> all) {
-        for (int i = all.size() - 1; i >= 0; i--) {
-            appends.addFirst(all.get(i));
-            bytes += all.get(i).bytes();
+    /** Puts {@code unsent} back at the front of the queue. */
+    void putBack(List<Append> unsent) {
+        for (int i = unsent.size() - 1; i >= 0; i--) {
+            appends.addFirst(unsent.get(i));
+            bytes += unsent.get(i).bytes();
         }
     }
 
-    /** The next request gets {@code number}: the stream has taken none with this or a later one. */
-    void numberFrom(long number) {
-        sequence = number;
+    /** Continues at {@code sequence}. The stream must have no request with this number or a later one. */
+    void rewindTo(long sequence) {
+        nextSequence = sequence;
     }
 
-    /** Begins to count anew, as another producer: nobody can tell which of the numbers before the stream has taken. */
-    void renumber() {
-        producer = entropy.nextLong();
-        sequence = 0;
+    /** Switches to a new producer, because it is unknown which sequence numbers of the current one the stream has. */
+    void startNewProducer() {
+        producer = ENTROPY.nextLong();
+        nextSequence = 0;
+    }
+
+    /** Continues the producer of an earlier writer. */
+    void continueProducer(ProducerSequence next) {
+        producer = next.producer();
+        nextSequence = next.sequence();
+    }
+
+    /** Returns the producer and its next sequence number, or null if the stream has not seen it. */
+    @Nullable
+    ProducerSequence usedProducer() {
+        return nextSequence == 0 ? null : new ProducerSequence(producer, 0, nextSequence);
     }
 
     List<Append> removeAll() {

@@ -1,0 +1,385 @@
+package io.daybook.proxy.client;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.proxy.client.WaitingAppends.Append;
+import io.daybook.proxy.client.WaitingAppends.Batch;
+import io.daybook.proxy.proto.AppendRequest;
+import io.daybook.proxy.proto.AppendResponse;
+import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.Messages;
+import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the appends of one writer over an append session, and reports their results in order.
+ *
+ * <p>Each request has a producer sequence number, so it is stored at most once. When a session fails, the requests
+ * without a response are resent in a new one, possibly to another proxy, until the retry timeout.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
+final class AppendPipeline {
+    /** A stream remembers the offsets of this many requests of a producer. */
+    private static final int IN_FLIGHT_MAX = 8;
+
+    /** With this many requests in flight, small appends wait to be batched. */
+    private static final int IN_FLIGHT_MIN = 2;
+
+    /** Receives the results. Only {@link #onProgress} and {@link #onBroken} may call the pipeline. */
+    interface Listener {
+        void onStored(Append append, AppendResult result);
+
+        void onFailed(Append append, StreamException failure);
+
+        /** Called after a group of results. */
+        void onProgress();
+
+        /** Called when no further append can succeed, after the requests in flight have failed. */
+        void onBroken(StreamException failure);
+    }
+
+    private final ProxyPool pool;
+    private final StreamCalls stream;
+    private final IdleProducers idleProducers;
+    private final Listener listener;
+    private final WaitingAppends waiting;
+    private final RetrySchedule retries;
+    private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
+
+    /** How many of the oldest requests in flight may have been stored by an earlier session. */
+    private int inDoubt;
+
+    private @Nullable Session session;
+    private Loop.@Nullable Timer reconnect;
+    private Loop.@Nullable Timer linger;
+    private boolean sendPartialBatch;
+    private String avoidedUrl = "";
+    private boolean started;
+
+    /** Whether the producer is that of an earlier writer, and the stream has not accepted it from this one yet. */
+    private boolean producerInherited;
+
+    AppendPipeline(
+            ProxyPool pool, StreamCalls stream, StreamConfig config, IdleProducers idleProducers, Listener listener) {
+        this.pool = pool;
+        this.stream = stream;
+        this.idleProducers = idleProducers;
+        this.listener = listener;
+        this.waiting = new WaitingAppends(config, pool.config().targetBatchSize());
+        this.retries = new RetrySchedule(pool, () -> "append to stream " + stream.name());
+    }
+
+    void add(Append append) {
+        if (!started) {
+            started = true;
+            ProducerSequence idle = idleProducers.take(stream.id());
+            if (idle != null) {
+                producerInherited = true;
+                waiting.continueProducer(idle);
+            }
+        }
+        waiting.add(append);
+        send();
+    }
+
+    /** Sends the waiting appends without waiting for a full batch. */
+    void flush() {
+        sendPartialBatch = true;
+        send();
+    }
+
+    boolean isIdle() {
+        return inFlight.isEmpty() && waiting.isEmpty();
+    }
+
+    /** Ends the session of an idle pipeline, and leaves its producer to a later writer. */
+    void finish() {
+        Session last = detach();
+        if (last != null) {
+            last.requests.onCompleted();
+        }
+        ProducerSequence producer = waiting.usedProducer();
+        if (producer != null) {
+            idleProducers.add(stream.id(), producer);
+        }
+    }
+
+    /** Cancels the session, and fails the appends that were sent and those that were not. */
+    void abort(StreamException sentFailure, StreamException unsentFailure) {
+        Session last = detach();
+        if (last != null) {
+            last.requests.onError(Status.CANCELLED.asRuntimeException());
+        }
+        failInFlight(sentFailure);
+        waiting.removeAll().forEach(append -> listener.onFailed(append, unsentFailure));
+    }
+
+    private @Nullable Session detach() {
+        if (reconnect != null) {
+            reconnect.cancel();
+            reconnect = null;
+        }
+        stopLinger();
+        Session last = session;
+        session = null;
+        return last;
+    }
+
+    private void send() {
+        Session current = session;
+        if (current == null) {
+            if (reconnect == null && !waiting.isEmpty()) {
+                connect(pool.any());
+            }
+            return;
+        }
+        while (inFlight.size() < IN_FLIGHT_MAX && !waiting.isEmpty()) {
+            if (inFlight.size() >= IN_FLIGHT_MIN && !waiting.fillsBatch() && !sendPartialBatch) {
+                startLinger();
+                return;
+            }
+            stopLinger();
+            Batch batch = waiting.nextBatch(pool.loop().clock().nanos());
+            inFlight.add(batch);
+            pool.metrics().sentBatches.increment();
+            pool.metrics().sentRecords.add(batch.records());
+            pool.metrics().sentBytes.add(batch.message().getSerializedSize());
+            current.send(batch.message());
+        }
+        sendPartialBatch &= !waiting.isEmpty();
+    }
+
+    private void startLinger() {
+        if (linger == null && !pool.config().linger().isZero()) {
+            linger = pool.loop().schedule(pool.config().linger().toNanos(), () -> {
+                linger = null;
+                flush();
+            });
+        }
+    }
+
+    private void stopLinger() {
+        if (linger != null) {
+            linger.cancel();
+            linger = null;
+        }
+    }
+
+    private void connect(ProxyConnection proxy) {
+        reconnect = null;
+        Session next = new Session(proxy);
+        session = next;
+        inFlight.forEach(batch -> next.send(batch.message()));
+        send();
+    }
+
+    private void resetRetries() {
+        retries.reset();
+        avoidedUrl = "";
+    }
+
+    private void onResponse(AppendResponse response) {
+        resetRetries();
+        Batch batch = inFlight.poll();
+        if (batch == null) {
+            return;
+        }
+        inDoubt = Math.max(0, inDoubt - 1);
+        boolean anonymous = batch.sequence() != WaitingAppends.NO_SEQUENCE;
+        producerInherited &= !anonymous;
+        pool.metrics().appendLatency.record(pool.loop().clock().nanos() - batch.createdNanos());
+        pool.metrics().acknowledgedBytes.add(batch.message().getSerializedSize());
+        long offset = response.getFirstOffset();
+        for (Append part : batch.parts()) {
+            long end = offset + part.records().size();
+            listener.onStored(
+                    part,
+                    anonymous && !response.getForgotten()
+                            ? new AppendResult(offset, end - 1, response.getTimestamp())
+                            : Messages.result(response));
+            offset = end;
+        }
+        send();
+    }
+
+    private void onFailure(StreamException failure, boolean renamed, ProxyConnection proxy) {
+        if (isIdle()) {
+            resetRetries();
+            return;
+        }
+        if (failure.outcome() == Outcome.UNKNOWN) {
+            inDoubt = inFlight.size();
+        }
+        if (renamed || isRetriable(failure)) {
+            retryLater(failure, proxy);
+        } else if (failure.outcome() == Outcome.NOT_APPLIED && !inFlight.isEmpty() && !endsStream(failure)) {
+            resetRetries();
+            onRejected(failure);
+            if (!isIdle()) {
+                connect(proxy);
+            }
+        } else {
+            failInFlight(failure);
+            listener.onBroken(failure);
+        }
+    }
+
+    /** An expired token counts as retriable, because its file may be renewed in a moment. */
+    private static boolean isRetriable(StreamException failure) {
+        return switch (failure.code()) {
+            case OWNED, OWNERSHIP_LOST, UNAVAILABLE, THROTTLED, READ_STALLED, UNAUTHENTICATED -> true;
+            default -> false;
+        };
+    }
+
+    private static boolean endsStream(StreamException failure) {
+        return failure instanceof StreamException.Deleted || failure instanceof StreamException.SealedStream;
+    }
+
+    private void retryLater(StreamException failure, ProxyConnection proxy) {
+        if (retries.hasTimedOut()) {
+            giveUp(failure);
+            return;
+        }
+        if (failure instanceof StreamException.Unavailable) {
+            pool.avoid(proxy);
+            avoidedUrl = proxy.url();
+        }
+        reconnect = retries.retryLater(failure, () -> connect(pool.ownerOrAny(failure, avoidedUrl)));
+    }
+
+    /**
+     * Handles the rejection of the oldest request. If it had a sequence number of ours, the requests behind it were
+     * rejected too, because of the gap, and are numbered again. Appends that shared the request are retried one by one.
+     *
+     * <p>A request in doubt is certainly not stored only if the stream has checked its sequence number. After any other
+     * rejection its outcome stays unknown, and the number is not used again.
+     */
+    private void onRejected(StreamException failure) {
+        Batch first = inFlight.remove();
+        if (first.message().hasEncoded() && failure instanceof StreamException.Invalid) {
+            inFlight.addFirst(waiting.withoutEncoding(first));
+            return;
+        }
+        boolean unknown = inDoubt > 0 && !Redirects.restsOnWhatIsStored(failure);
+        // A stream forgets idle producers, and a restore can take back what an earlier writer stored.
+        boolean producerLost = first.sequence() > 0
+                && (failure instanceof StreamException.UnknownProducer
+                        || (producerInherited && failure instanceof StreamException.SequenceGap));
+        List<Append> again = new ArrayList<>();
+        if (unknown) {
+            inFlight.addFirst(first);
+            failInDoubt(failure);
+        } else if (producerLost) {
+            again.addAll(first.parts());
+        } else if (first.parts().size() == 1) {
+            listener.onFailed(first.parts().get(0), failure);
+        } else {
+            first.parts().forEach(part -> again.add(part.isolated()));
+        }
+        if (first.sequence() == WaitingAppends.NO_SEQUENCE && !unknown) {
+            inDoubt = Math.max(0, inDoubt - 1);
+            return;
+        }
+        inFlight.forEach(batch -> again.addAll(batch.parts()));
+        inFlight.clear();
+        inDoubt = 0;
+        if (unknown || producerLost) {
+            startNewProducer();
+        } else {
+            waiting.rewindTo(first.sequence());
+        }
+        waiting.putBack(again);
+    }
+
+    /** Fails all appends. Later ones use a new producer, because the requests in doubt may still be stored. */
+    private void giveUp(StreamException failure) {
+        resetRetries();
+        failInFlight(failure);
+        startNewProducer();
+        StreamException unsent = new StreamException.Unavailable(
+                Outcome.NOT_APPLIED, "the append was not sent: " + failure.getMessage(), failure);
+        waiting.removeAll().forEach(append -> listener.onFailed(append, unsent));
+    }
+
+    private void startNewProducer() {
+        producerInherited = false;
+        waiting.startNewProducer();
+    }
+
+    private void failInFlight(StreamException failure) {
+        if (failure.outcome() == Outcome.NOT_APPLIED) {
+            failInDoubt(failure);
+        }
+        inDoubt = 0;
+        inFlight.forEach(batch -> batch.parts().forEach(part -> listener.onFailed(part, failure)));
+        inFlight.clear();
+    }
+
+    private void failInDoubt(StreamException failure) {
+        StreamException unknown = new StreamException.Unavailable(
+                Outcome.UNKNOWN,
+                "the append may have been stored, and its retry failed: " + failure.getMessage(),
+                failure);
+        for (; inDoubt > 0; inDoubt--) {
+            inFlight.remove().parts().forEach(part -> listener.onFailed(part, unknown));
+        }
+    }
+
+    private final class Session implements StreamObserver<AppendResponse> {
+        private final ProxyConnection proxy;
+        private final StreamObserver<AppendRequest> requests;
+        private boolean first = true;
+
+        Session(ProxyConnection proxy) {
+            this.proxy = proxy;
+            this.requests = proxy.data().appendSession(this);
+        }
+
+        /** The first request of a session names the stream, and the proxy that the client could not reach. */
+        void send(AppendRequest request) {
+            requests.onNext(
+                    first
+                            ? request.toBuilder()
+                                    .setStream(stream.name())
+                                    .setId(stream.id().value())
+                                    .setAvoid(avoidedUrl)
+                                    .build()
+                            : request);
+            first = false;
+        }
+
+        @Override
+        public void onNext(AppendResponse response) {
+            if (session == this) {
+                onResponse(response);
+                listener.onProgress();
+            }
+        }
+
+        @Override
+        public void onError(Throwable thrown) {
+            if (session == this) {
+                session = null;
+                boolean renamed = stream.followRename(thrown);
+                onFailure(Failures.from(thrown), renamed, proxy);
+                listener.onProgress();
+            }
+        }
+
+        @Override
+        public void onCompleted() {
+            onError(Failures.of(proxy.sessionEnded()));
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package io.daybook.proxy.client;
+
+import io.daybook.base.exec.Threads;
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.tls.TlsConfig;
+import io.daybook.base.tls.TlsContexts;
+import io.daybook.base.tls.TlsCredentials;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettySslContextChannelCredentials;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the gRPC channels of one client, and owns them. Each new channel uses the certificates that the files hold
+ * at that time, and gRPC verifies the proxy's host name.
+ *
+ * <p>Thread safety: {@link #open} belongs to the loop.
+ */
+final class ChannelSource {
+    private static final int CONNECT_TIMEOUT_MILLIS = 3_200;
+    private static final long KEEPALIVE_SECONDS = 10;
+    private static final long IDLE_TIMEOUT_SECONDS = 60;
+
+    /** The window of each call. gRPC refills the connection's window on receipt, so a stalled reader blocks no other. */
+    private static final int WINDOW_BYTES = 1 << 20;
+
+    /** A failure carries a message and details in its trailers. */
+    private static final int TRAILER_BYTES_MAX = 1 << 20;
+
+    private final ProxyClientLoop loop;
+    private final @Nullable TlsContexts tls;
+    private final List<String> tlsVersions;
+    private final ExecutorService blockingWork = Threads.singleThread("db-proxy-client-connect");
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private volatile boolean closed;
+
+    /** Reads the TLS files, if there are any. Throws TlsException if they cannot be used. */
+    ChannelSource(ProxyClientLoop loop, @Nullable TlsConfig files) {
+        this.loop = loop;
+        this.tls = files == null ? null : TlsContexts.open(files, "db-proxy-client");
+        this.tlsVersions = files != null && files.oldVersions() ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3");
+    }
+
+    /** Returns the prefix of the URLs that this client can connect to. */
+    String urlPrefix() {
+        return tls == null ? "http://" : "https://";
+    }
+
+    // A resolver per channel needs no global registration, which a shaded library could not rely on.
+    @SuppressWarnings("deprecation")
+    ManagedChannel open(HostPort address) {
+        if (closed) {
+            throw ProxyClientLoop.closedFailure(Outcome.NOT_APPLIED);
+        }
+        channels.removeIf(ManagedChannel::isTerminated);
+        ManagedChannel channel = NettyChannelBuilder.forTarget(HostResolver.TARGET, credentials())
+                .nameResolverFactory(HostResolver.factory(address, blockingWork))
+                .proxyDetector(target -> null)
+                .eventLoopGroup(loop.events())
+                .channelType(NioSocketChannel.class)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+                .executor(executor())
+                .offloadExecutor(blockingWork)
+                .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                .idleTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .flowControlWindow(WINDOW_BYTES)
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .maxInboundMetadataSize(TRAILER_BYTES_MAX)
+                .build();
+        channels.add(channel);
+        return channel;
+    }
+
+    private ChannelCredentials credentials() {
+        if (tls == null) {
+            return InsecureChannelCredentials.create();
+        }
+        TlsCredentials own = tls.credentials();
+        SslContextBuilder context = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+                .trustManager(tls.trust())
+                .protocols(tlsVersions);
+        if (own.key() != null) {
+            context.keyManager(own.key(), own.chain());
+        }
+        try {
+            return NettySslContextChannelCredentials.create(context.build());
+        } catch (SSLException unusable) {
+            throw new StreamException.Unavailable(
+                    Outcome.NOT_APPLIED, "the %s cannot be used: %s".formatted(own, unusable.getMessage()), unusable);
+        }
+    }
+
+    /** Returns the executor for the callbacks of calls. */
+    Executor executor() {
+        return loop::post;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Closes all channels, the loop and the helper threads. Must not be called on the loop. */
+    void close() {
+        closed = true;
+        loop.post(() -> channels.forEach(ManagedChannel::shutdownNow));
+        loop.close();
+        blockingWork.shutdownNow();
+        if (tls != null) {
+            tls.close();
+        }
+    }
+}

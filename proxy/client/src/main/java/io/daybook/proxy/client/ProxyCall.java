@@ -1,0 +1,154 @@
+package io.daybook.proxy.client;
+
+import io.daybook.base.seam.HostPort;
+import io.daybook.proxy.wire.Failures;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One gRPC call to a proxy. It adds the token, and gives every failure the form that {@link Failures#from} decodes.
+ *
+ * <p>If no proxy responded, the outcome is NOT_APPLIED only if the call was never assigned to an established
+ * connection. Otherwise it is UNKNOWN.
+ *
+ * <p>Thread safety: belongs to the loop. The listener is never called from inside a method of this class.
+ */
+final class ProxyCall<Q, R> extends ClientCall<Q, R> {
+    private static final String FAILURE_TRAILER = "daybook-failure-bin";
+
+    private final HostPort address;
+    private final BearerToken token;
+    private final CallOptions options;
+    private final Function<CallOptions, ClientCall<Q, R>> factory;
+    private final Executor loop;
+
+    /** Null unless the call has started. */
+    private @Nullable ClientCall<Q, R> call;
+
+    private volatile boolean sent;
+
+    ProxyCall(
+            HostPort address,
+            BearerToken token,
+            Executor loop,
+            CallOptions options,
+            Function<CallOptions, ClientCall<Q, R>> factory) {
+        this.address = address;
+        this.token = token;
+        this.loop = loop;
+        this.options = options;
+        this.factory = factory;
+    }
+
+    @Override
+    public void start(Listener<R> listener, Metadata headers) {
+        try {
+            token.addTo(headers);
+            call = factory.apply(options.withStreamTracerFactory(new SendDetector()));
+        } catch (StreamException unsent) {
+            loop.execute(() -> fail(listener, unsent));
+            return;
+        }
+        call.start(
+                new SimpleForwardingClientCallListener<>(listener) {
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        if (status.isOk() || trailers.keys().contains(FAILURE_TRAILER)) {
+                            listener.onClose(withAddress(status), trailers);
+                        } else {
+                            fail(listener, transportFailure(status));
+                        }
+                    }
+                },
+                headers);
+    }
+
+    /** Names the proxy in the failures that another proxy might not have. */
+    private Status withAddress(Status status) {
+        return switch (status.getCode()) {
+            case UNAVAILABLE, RESOURCE_EXHAUSTED, UNAUTHENTICATED ->
+                status.withDescription("%s (proxy %s)".formatted(status.getDescription(), address));
+            default -> status;
+        };
+    }
+
+    private StreamException transportFailure(Status status) {
+        Throwable root = status.getCause();
+        while (root != null && root.getCause() != null) {
+            root = root.getCause();
+        }
+        String reason = root != null && root.getMessage() != null
+                ? root.getMessage()
+                : Objects.requireNonNullElse(
+                        status.getDescription(), status.getCode().name());
+        return sent
+                ? new StreamException.Unavailable(
+                        Outcome.UNKNOWN,
+                        "the request to the proxy at %s failed: %s".formatted(address, reason),
+                        status.getCause())
+                : new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "cannot connect to the proxy at %s: %s; check that it is running, and that both sides agree on TLS"
+                                .formatted(address, reason),
+                        status.getCause());
+    }
+
+    private static void fail(Listener<?> listener, StreamException failure) {
+        StatusRuntimeException encoded = Failures.of(failure);
+        listener.onClose(
+                encoded.getStatus().withCause(failure.getCause()),
+                Objects.requireNonNullElseGet(encoded.getTrailers(), Metadata::new));
+    }
+
+    @Override
+    public void request(int messages) {
+        if (call != null) {
+            call.request(messages);
+        }
+    }
+
+    @Override
+    public void sendMessage(Q message) {
+        if (call != null) {
+            call.sendMessage(message);
+        }
+    }
+
+    @Override
+    public void halfClose() {
+        if (call != null) {
+            call.halfClose();
+        }
+    }
+
+    @Override
+    public void cancel(@Nullable String message, @Nullable Throwable cause) {
+        if (call != null) {
+            call.cancel(message, cause);
+        }
+    }
+
+    private final class SendDetector extends ClientStreamTracer.Factory {
+        @Override
+        public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+            return new ClientStreamTracer() {
+                @Override
+                public void streamCreated(Attributes transport, Metadata sentHeaders) {
+                    sent = true;
+                }
+            };
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package io.daybook.proxy.client;
+
+import io.daybook.base.exec.FailureHandler;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.TaskLoop;
+import io.daybook.base.exec.Threads;
+import io.daybook.base.time.Clock;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The daemon thread of one client. It serves the sockets and runs all tasks, so that a request changes threads only
+ * once. Waiting for a promise on it fails immediately, as on the loops of the direct client.
+ *
+ * <p>Thread safety: all methods may be called from any thread.
+ */
+final class ProxyClientLoop extends TaskLoop {
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyClientLoop.class);
+    private static final String NAME = "db-proxy-client";
+    private static final long STOP_TIMEOUT_SECONDS = 5;
+
+    /** Rounds over the task queue between two polls of the sockets. Netty's default can starve them for a second. */
+    private static final int TASK_ROUNDS = 4;
+
+    private final Runnable drain = this::drain;
+    private final SingleThreadIoEventLoop events;
+    private volatile boolean ended;
+
+    ProxyClientLoop(Clock clock) {
+        super(NAME, clock);
+        // Not a group of loops, whose shutdown would start a thread that keeps the JVM alive.
+        events =
+                new SingleThreadIoEventLoop(
+                        null, Threads.factory(NAME, FailureHandler.logging()), NioIoHandler.newFactory()) {
+                    @Override
+                    protected boolean runAllTasks(long timeoutNanos) {
+                        return runScheduledAndExecutorTasks(TASK_ROUNDS);
+                    }
+
+                    @Override
+                    protected void run() {
+                        try {
+                            super.run();
+                        } finally {
+                            onEnd();
+                        }
+                    }
+                };
+    }
+
+    static StreamException closedFailure(Outcome outcome) {
+        return new StreamException.Closed(outcome, "the connection to the proxies was closed; open another");
+    }
+
+    EventLoopGroup events() {
+        return events;
+    }
+
+    /** Returns a promise that fails with Closed if the loop ends first. */
+    @Override
+    public <T> Promise<T> promise() {
+        Promise<T> promise = new ClientPromise<>(this, ended ? Outcome.NOT_APPLIED : Outcome.UNKNOWN);
+        keep(promise);
+        return promise;
+    }
+
+    /** Queues {@code task}, unless the loop has ended. In that case all its promises have failed or are about to. */
+    void post(Runnable task) {
+        try {
+            execute(task);
+        } catch (RejectedExecutionException closed) {
+            LOG.debug("a task was submitted after the client had been closed", closed);
+        }
+    }
+
+    /** Queues {@code task}, which completes the returned promise. An exception that it throws fails the promise. */
+    <T> Promise<T> submit(Consumer<Promise<T>> task) {
+        Promise<T> result = promise();
+        post(() -> result.begin(() -> task.accept(result)));
+        return result;
+    }
+
+    /**
+     * Starts {@code operation} on the loop and returns its result, with failures unwrapped.
+     *
+     * @param unwanted receives a value that arrives after the caller has cancelled
+     */
+    <T extends @Nullable Object> Promise<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> unwanted) {
+        return submit(result -> operation.get().whenComplete((value, failure) -> {
+            if (failure != null) {
+                result.completeExceptionally(Futures.cause(failure));
+            } else if (!result.complete(value)) {
+                unwanted.accept(value);
+            }
+        }));
+    }
+
+    /** Returns a future with the outcome of {@code shared} that its receiver may cancel without affecting others. */
+    <T> CompletableFuture<T> copyOf(Promise<T> shared) {
+        if (shared.isDone()) {
+            return Futures.own(shared);
+        }
+        Promise<T> copy = promise();
+        copy.follow(shared);
+        return copy;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        if (ended) {
+            throw new RejectedExecutionException(NAME + " is closed");
+        }
+        if (submitted.put(task)) {
+            events.execute(drain);
+        }
+    }
+
+    @Override
+    public Timer schedule(long delayNanos, Runnable task) {
+        ScheduledFuture<?> future = events.schedule(() -> perform(task), delayNanos, TimeUnit.NANOSECONDS);
+        return () -> future.cancel(false);
+    }
+
+    @Override
+    public void afterPass(Runnable task) {
+        super.afterPass(task);
+        events.execute(drain);
+    }
+
+    @Override
+    public boolean inLoop() {
+        return events.inEventLoop();
+    }
+
+    @Override
+    public boolean mayBlock() {
+        return false;
+    }
+
+    @Override
+    protected void perform(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error bug) {
+            // Unrelated streams share this loop, so it keeps running.
+            LOG.error("a task of the proxy client failed", bug);
+        }
+    }
+
+    private void drain() {
+        runSubmitted();
+        runAfterPass();
+        Threads.clearInterrupt();
+    }
+
+    private void onEnd() {
+        ended = true;
+        promises.end(new RejectedExecutionException(NAME + " is closed"));
+    }
+
+    /** Runs the queued tasks, closes the sockets and waits for the thread to end. Must not be called on the loop. */
+    @SuppressWarnings("FutureReturnValueIgnored") // the termination future is the same
+    void close() {
+        events.shutdownGracefully(0, STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (!events.terminationFuture().awaitUninterruptibly(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            LOG.warn("{} does not stop because a stage blocks it; run slow stages on your own executor", NAME);
+        }
+    }
+
+    private static final class ClientPromise<T> extends Promise<T> {
+        private final Outcome outcomeIfClosed;
+
+        ClientPromise(Loop loop, Outcome outcomeIfClosed) {
+            super(loop);
+            this.outcomeIfClosed = outcomeIfClosed;
+        }
+
+        @Override
+        protected Throwable onLoopEnded(RejectedExecutionException why) {
+            return closedFailure(outcomeIfClosed);
+        }
+    }
+}

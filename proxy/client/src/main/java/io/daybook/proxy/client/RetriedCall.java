@@ -1,0 +1,129 @@
+package io.daybook.proxy.client;
+
+import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.UnaryCall;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request with a single response, sent until a proxy gives a final one. The request must be harmless as a duplicate.
+ *
+ * <p>While proxies are unavailable or overloaded, each is tried once immediately, and then with backoff until the retry
+ * timeout. Attempts with an unknown outcome are limited, because the request itself may be what fails.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
+final class RetriedCall<T> {
+    private static final int REDIRECTS_MAX = 4;
+
+    private final ProxyPool pool;
+    private final BiConsumer<ProxyConnection, StreamObserver<T>> request;
+    private final Predicate<Throwable> followsRename;
+    private final boolean waitsForProxies;
+    private final RetrySchedule retries;
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+
+    private int unavailable;
+    private int unknownOutcomes;
+    private int redirects;
+    private @Nullable StreamException doubt;
+
+    private RetriedCall(
+            ProxyPool pool,
+            BiConsumer<ProxyConnection, StreamObserver<T>> request,
+            Predicate<Throwable> followsRename,
+            boolean waitsForProxies) {
+        this.pool = pool;
+        this.request = request;
+        this.followsRename = followsRename;
+        this.waitsForProxies = waitsForProxies;
+        this.retries = new RetrySchedule(pool, () -> "complete a request");
+    }
+
+    static <T> CompletableFuture<T> send(ProxyPool pool, BiConsumer<ProxyConnection, StreamObserver<T>> request) {
+        return send(pool, request, thrown -> false);
+    }
+
+    /** Sends a request for a stream. {@code followsRename} tells whether a failure has given it a new stream name. */
+    static <T> CompletableFuture<T> send(
+            ProxyPool pool,
+            BiConsumer<ProxyConnection, StreamObserver<T>> request,
+            Predicate<Throwable> followsRename) {
+        return new RetriedCall<>(pool, request, followsRename, true).start();
+    }
+
+    /** Sends a request that fails as soon as every proxy has been found unavailable once. */
+    static <T> CompletableFuture<T> probe(ProxyPool pool, BiConsumer<ProxyConnection, StreamObserver<T>> request) {
+        return new RetriedCall<>(pool, request, thrown -> false, false).start();
+    }
+
+    private CompletableFuture<T> start() {
+        attempt(pool.any());
+        return result;
+    }
+
+    private void attempt(ProxyConnection proxy) {
+        UnaryCall.start(request, proxy).whenComplete((response, thrown) -> {
+            if (thrown == null) {
+                result.complete(response);
+            } else {
+                onFailure(proxy, thrown);
+            }
+        });
+    }
+
+    private void onFailure(ProxyConnection proxy, Throwable thrown) {
+        StreamException failure = Failures.from(thrown);
+        if (pool.isClosed()) {
+            result.completeExceptionally(ProxyClientLoop.closedFailure(Outcome.UNKNOWN));
+        } else if (failure instanceof StreamException.Unavailable) {
+            onUnavailable(proxy, failure);
+        } else if (failure instanceof StreamException.Throttled) {
+            retryLater(failure);
+        } else if (failure instanceof StreamException.Owned) {
+            ProxyConnection owner = pool.ownerOrAny(failure, "");
+            if (owner != proxy && redirects++ < REDIRECTS_MAX) {
+                attempt(owner);
+            } else {
+                giveUp(failure);
+            }
+        } else if (followsRename.test(thrown) && redirects++ < REDIRECTS_MAX) {
+            attempt(proxy);
+        } else {
+            result.completeExceptionally(failure);
+        }
+    }
+
+    private void onUnavailable(ProxyConnection proxy, StreamException failure) {
+        pool.avoid(proxy);
+        if (failure.outcome() == Outcome.UNKNOWN) {
+            doubt = failure;
+            unknownOutcomes++;
+        }
+        if (++unavailable < pool.size()) {
+            attempt(pool.any());
+        } else if (waitsForProxies && unknownOutcomes <= pool.size()) {
+            retryLater(failure);
+        } else {
+            giveUp(failure);
+        }
+    }
+
+    private void retryLater(StreamException failure) {
+        if (retries.hasTimedOut()) {
+            giveUp(failure);
+        } else {
+            retries.retryLater(failure, () -> attempt(pool.any()));
+        }
+    }
+
+    /** The last refusal does not make an earlier attempt with an unknown outcome certain. */
+    private void giveUp(StreamException failure) {
+        result.completeExceptionally(doubt == null ? failure : doubt);
+    }
+}

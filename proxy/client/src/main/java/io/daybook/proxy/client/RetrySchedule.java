@@ -1,0 +1,84 @@
+package io.daybook.proxy.client;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.Loop;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks one series of failures: when to retry, and when to give up. Logs one warning if the series lasts.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
+final class RetrySchedule {
+    private static final Logger LOG = LoggerFactory.getLogger(RetrySchedule.class);
+    private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(10), Duration.ofSeconds(1));
+    private static final Duration WARN_AFTER = Duration.ofSeconds(5);
+
+    /** How long a rejected token is retried, because its file may be renewed a moment late. */
+    private static final Duration TOKEN_GRACE = Duration.ofSeconds(3);
+
+    private final ProxyPool pool;
+    private final Supplier<String> operation;
+    private int failures;
+    private long firstFailureNanos;
+    private boolean warned;
+
+    /** Creates a schedule. {@code operation} completes the sentence "cannot ...". */
+    RetrySchedule(ProxyPool pool, Supplier<String> operation) {
+        this.pool = pool;
+        this.operation = operation;
+    }
+
+    /** Returns whether the same request may succeed later, or through another proxy. */
+    static boolean isTransient(StreamException failure) {
+        return failure instanceof StreamException.Unavailable || failure instanceof StreamException.Throttled;
+    }
+
+    /** Returns the number of retries that were scheduled in this series. */
+    int failures() {
+        return failures;
+    }
+
+    /** Returns whether the series has lasted too long to retry after {@code failure}. */
+    boolean isExhausted(StreamException failure) {
+        Duration timeout = pool.config().retryTimeout();
+        boolean rejected = failure instanceof StreamException.Unauthenticated && TOKEN_GRACE.compareTo(timeout) < 0;
+        return hasLasted(rejected ? TOKEN_GRACE : timeout);
+    }
+
+    /** Returns whether the series has lasted for the retry timeout. */
+    boolean hasTimedOut() {
+        return hasLasted(pool.config().retryTimeout());
+    }
+
+    /** Runs {@code retry} on the loop after a backoff. */
+    Loop.Timer retryLater(StreamException failure, Runnable retry) {
+        if (failures++ == 0) {
+            firstFailureNanos = pool.loop().clock().nanos();
+        }
+        if (!warned && hasLasted(WARN_AFTER)) {
+            warned = true;
+            LOG.warn(
+                    "cannot {}, retrying for up to {}: {}",
+                    operation.get(),
+                    Durations.format(pool.config().retryTimeout()),
+                    failure.getMessage());
+        }
+        return pool.loop().schedule(BACKOFF.delay(failures, failure).toNanos(), retry);
+    }
+
+    /** Ends the series. */
+    void reset() {
+        failures = 0;
+        warned = false;
+    }
+
+    private boolean hasLasted(Duration duration) {
+        return failures > 0 && pool.loop().clock().nanos() - firstFailureNanos >= duration.toNanos();
+    }
+}

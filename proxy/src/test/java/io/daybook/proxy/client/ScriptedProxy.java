@@ -1,0 +1,72 @@
+package io.daybook.proxy.client;
+
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.grpc.GrpcService;
+import io.daybook.base.exec.Awaiting;
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.time.Clock;
+import io.grpc.BindableService;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/** A gRPC server that responds as a test scripts it, and a client for it whose clock only the test advances. */
+final class ScriptedProxy implements AutoCloseable {
+    private final AtomicLong nanos = new AtomicLong();
+    private final Server server;
+    private final ProxyPool pool;
+
+    ScriptedProxy(BindableService service) {
+        this(service, ProxyClientConfig.DEFAULT);
+    }
+
+    ScriptedProxy(BindableService service, ProxyClientConfig config) {
+        server = Server.builder()
+                .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .service(GrpcService.builder().addService(service).build())
+                .build();
+        server.start().join();
+        pool = new ProxyPool(List.of(address()), config, new Clock() {
+            @Override
+            public long nanos() {
+                return nanos.get();
+            }
+
+            @Override
+            public long millis() {
+                return nanos() / 1_000_000;
+            }
+        });
+    }
+
+    HostPort address() {
+        return new HostPort("127.0.0.1", server.activeLocalPort());
+    }
+
+    ProxyPool pool() {
+        return pool;
+    }
+
+    /** Starts {@code operation} on the client's loop and waits for its result. */
+    <T> T call(Supplier<CompletableFuture<T>> operation) {
+        return Awaiting.real(pool.loop().call(operation, unwanted -> {}));
+    }
+
+    void advanceClock(Duration time) {
+        nanos.addAndGet(time.toNanos());
+    }
+
+    void stopServer() {
+        server.stop().join();
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+        stopServer();
+    }
+}
