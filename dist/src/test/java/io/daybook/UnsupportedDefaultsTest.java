@@ -23,12 +23,13 @@ import org.junit.jupiter.api.Test;
  * compiler then does not notice an implementation that lacks the method, so this test does.
  */
 final class UnsupportedDefaultsTest {
-    /** The proxy's gRPC protocol has no call for these, as docs/proxy.md says. The last two are internal. */
+    /** The proxy's gRPC protocol has no call for these, as docs/proxy.md says. The last three are internal. */
     private static final List<String> NOT_THROUGH_PROXIES = List.of(
             "ProxyNamespace.find",
             "ProxyNamespace.processes",
             "ProxyNamespace.stream",
-            "ProxyNamespace.createAtVersion");
+            "ProxyNamespace.createAtVersion",
+            "ProxyStream.resumeCursor");
 
     @Test
     void ourImplementationsOverrideEveryMethodThatDefaultsToUnsupported() throws NoSuchMethodException {

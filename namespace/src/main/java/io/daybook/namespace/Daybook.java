@@ -3,23 +3,24 @@ package io.daybook.namespace;
 import static io.daybook.namespace.Waiting.await;
 
 import io.daybook.base.metrics.Metrics;
-import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamReader;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 
 /**
- * A connection to a cluster, for programs that wait for each answer:
+ * A connection to a cluster, with blocking calls:
  *
  * <pre>{@code
  * try (Daybook daybook = Daybook.connect("zk+hierarchical://127.0.0.1:2181/ledgers")) {
@@ -33,156 +34,170 @@ import java.util.function.UnaryOperator;
  * }
  * }</pre>
  *
- * <p>Whoever would rather not wait has the same calls with futures in {@link #async()}. Safe from any thread but those that serve connections, which run the stages of futures. Calls
- * fail with {@link StreamException}, which says whether an append may be in, and what to do.
+ * <p>{@link #async()} offers the same operations with futures. Calls fail with {@link StreamException}, which says
+ * whether the operation may have taken effect, and what to do.
+ *
+ * <p><b>Threads.</b> Safe from any thread, except the I/O threads that run the callbacks of futures.
  */
 public final class Daybook implements AutoCloseable {
-    private static final WriterOptions PATIENT = WriterOptions.waiting(Duration.ofSeconds(30));
+    private static final WriterOptions WAIT_FOR_OWNER = WriterOptions.waiting(Duration.ofSeconds(30));
 
     private final Namespace namespace;
+    private final Set<LogReader> consumers = ConcurrentHashMap.newKeySet();
 
     private Daybook(Namespace namespace) {
         this.namespace = namespace;
     }
 
-    /** Connects to the cluster at {@code uri}, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}. */
+    /**
+     * Connects to a cluster, either directly, as with {@code zk+hierarchical://127.0.0.1:2181/ledgers}, or through a
+     * proxy, as with {@code daybook://HOST:PORT}.
+     */
     public static Daybook connect(String uri) {
         return connect(uri, Map.of());
     }
 
     /**
-     * As the other, with settings under the names of the configuration file, such as {@code Map.of("client.placement.policy", "rack-aware")}.
+     * Connects to a cluster with settings that are named as in the configuration file, such as
+     * {@code Map.of("client.placement.policy", "rack-aware")}.
      *
-     * @throws IllegalArgumentException if nothing here connects to such addresses, or a setting is wrong
+     * @throws IllegalArgumentException if no client on the class path supports the URI, or a setting is invalid
      */
     public static Daybook connect(String uri, Map<?, ?> settings) {
-        List<String> known = new ArrayList<>();
-        for (NamespaceProvider provider : ServiceLoader.load(NamespaceProvider.class, Daybook.class.getClassLoader())) {
-            if (uri.regionMatches(
-                    true, 0, provider.prefix(), 0, provider.prefix().length())) {
-                return of(await(provider.connect(uri, settings)));
-            }
-            known.add(provider.prefix());
-        }
-        throw new IllegalArgumentException(
-                "'%s' is no address of a cluster: it has to begin with %s".formatted(uri, String.join(" or ", known)));
+        return of(await(NamespaceProviders.find(uri).connect(uri, settings)));
     }
 
-    /** The blocking form of {@code namespace}, which {@link #close} closes. */
+    /** Wraps a namespace with blocking calls. {@link #close} closes the namespace. */
     public static Daybook of(Namespace namespace) {
         return new Daybook(namespace);
     }
 
-    /** What this connection counts and measures; {@link Metrics#read} tells it at any time. */
+    /** Returns the metrics of this connection; {@link Metrics#read} returns their current values. */
     public Metrics metrics() {
         return namespace.metrics();
     }
 
-    /** The same with futures. */
+    /** Returns the asynchronous API of this connection. */
     public Namespace async() {
         return namespace;
     }
 
-    /** Makes a stream. Fails with AlreadyExists. */
+    /** Creates a stream. Fails with AlreadyExists. */
     public void create(String stream, StreamConfig config) {
         await(namespace.create(stream, config));
     }
 
-    /** Makes a stream as {@link Namespace#defaults} say, unless there is one of that name; true if it was made. */
+    /** Creates a stream with the {@linkplain Namespace#defaults defaults}; returns false if it exists already. */
     public boolean createIfMissing(String stream) {
         try {
             await(namespace.create(stream));
             return true;
-        } catch (StreamException.AlreadyExists there) {
+        } catch (StreamException.AlreadyExists exists) {
             return false;
         }
     }
 
-    /** Names that start with {@code prefix}, sorted; an empty prefix lists all. */
+    /** Returns the sorted names that start with {@code prefix}; an empty prefix matches all streams. */
     public List<String> list(String prefix) {
         return await(namespace.list(prefix));
     }
 
-    /** What is known of a stream. Fails with NotFound, as do those below. */
+    /** Returns a stream's configuration, head, tail and segments. Fails with NotFound. */
     public StreamInfo describe(String stream) {
         return await(namespace.describe(stream));
     }
 
-    /** {@link Namespace#configure}. */
+    /** Changes the configuration of a stream; see {@link Namespace#configure}. */
     public StreamInfo configure(String stream, UnaryOperator<StreamConfig> change) {
         return await(namespace.configure(stream, change));
     }
 
-    /** {@link Namespace#truncate}. */
+    /** Deletes the records before a position; see {@link Namespace#truncate}. */
     public StreamInfo truncate(String stream, StartPosition before) {
         return await(namespace.truncate(stream, before));
     }
 
-    /** {@link Namespace#rename}. */
+    /** Renames a stream; see {@link Namespace#rename}. */
     public void rename(String stream, String next) {
         await(namespace.rename(stream, next));
     }
 
-    /** {@link Namespace#seal}; waits up to 30 s for another owner to go. */
+    /** Seals a stream permanently. Waits up to 30 s for another owner to release it. */
     public StreamInfo seal(String stream) {
-        return await(namespace.seal(stream, PATIENT));
+        return await(namespace.seal(stream, WAIT_FOR_OWNER));
     }
 
-    /** {@link Namespace#delete}. */
+    /** Deletes a stream; see {@link Namespace#delete}. */
     public void delete(String stream) {
         await(namespace.delete(stream));
     }
 
-    /** Becomes the owner of a stream; waits up to 30 s for another one to go, and fails with Owned if it stays. */
+    /** Opens a writer. Waits up to 30 s for another owner to release the stream, and then fails with Owned. */
     public LogWriter openWriter(String stream) {
-        return openWriter(stream, PATIENT);
+        return openWriter(stream, WAIT_FOR_OWNER);
     }
 
-    /** As the other, with a choice of what to do about another owner. */
+    /** Opens a writer, with options that say what to do if the stream has another owner. */
     public LogWriter openWriter(String stream, WriterOptions options) {
         LogStream found = await(namespace.open(stream));
         return new LogWriter(found, await(found.openWriter(options)));
     }
 
-    /** Reads a stream from its oldest record on. */
+    /** Opens a reader at the oldest record of a stream. */
     public LogReader openReader(String stream) {
         return openReader(stream, StartPosition.head());
     }
 
-    /** Reads a stream from {@code start} on. */
+    /** Opens a reader at a position. */
     public LogReader openReader(String stream, StartPosition start) {
         return openReader(stream, start, ReaderOptions.DEFAULT);
     }
 
-    /** As the other, with a choice of what to do about records that are gone. */
+    /** Opens a reader at a position, with options that say which missing records it skips. */
     public LogReader openReader(String stream, StartPosition start, ReaderOptions options) {
         LogStream found = await(namespace.open(stream));
         return new LogReader(found, await(found.openReader(start, options)), null);
     }
 
     /**
-     * Reads on where the cursor of this name stands, at the oldest record if it is new, and moves it with {@link LogReader#commit}. Waits for another process that has the cursor to give it
-     * back, or to be silent for its lease of 30 s.
+     * Opens a reader at the offset of a cursor, which {@link LogReader#commit} moves. A new cursor starts at the oldest
+     * record. If another consumer holds the cursor, this call waits until it is released or its lease expires.
      */
     public LogReader openReader(String stream, String cursor) {
-        return openReader(stream, cursor, ReaderOptions.DEFAULT);
+        return openReader(stream, cursor, ConsumerOptions.DEFAULT);
     }
 
-    /** As the other, with a choice of what to do about records that are gone, as after a long pause. */
+    /** Opens a reader at the offset of a cursor, with options that say which missing records it skips. */
     public LogReader openReader(String stream, String cursor, ReaderOptions options) {
+        return openReader(stream, cursor, ConsumerOptions.DEFAULT.withReader(options));
+    }
+
+    /** Opens a reader at the offset of a cursor, with options such as auto-commit and the start of a new cursor. */
+    public LogReader openReader(String stream, String cursor, ConsumerOptions options) {
         LogStream found = await(namespace.open(stream));
-        var held = await(found.openCursor(cursor, CursorOptions.DEFAULT));
+        StreamCursor held = await(found.openCursor(cursor, options.cursor()));
+        StreamReader reader;
         try {
-            return new LogReader(found, await(found.openReader(StartPosition.offset(held.offset()), options)), held);
+            reader = await(found.openReader(StartPosition.offset(held.offset()), options.reader()));
         } catch (RuntimeException unopened) {
             held.close();
             throw unopened;
         }
+        Committer committer = new Committer(held, options);
+        LogReader consumer = new LogReader(found, reader, committer);
+        committer.watch(reader::close);
+        consumers.add(consumer);
+        held.closed().whenComplete((released, failure) -> consumers.remove(consumer));
+        return consumer;
     }
 
-    /** Closes writers, readers and connections. */
+    /**
+     * Closes writers, readers and connections, completes pending commits, and releases cursors. It may be called from
+     * any thread, including a shutdown hook; a read that is waiting then fails with Closed.
+     */
     @Override
     public void close() {
+        consumers.forEach(LogReader::prepareClose);
         namespace.close();
     }
 }

@@ -5,18 +5,25 @@ import static io.daybook.namespace.Waiting.await;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
-import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one stream in order. To iterate over it is to follow it: at the tail the loop waits for the next record, and ends where a sealed stream does. {@link #toTail} ends at the tail. One
- * thread at a time.
+ * Reads one stream in offset order, with blocking calls. Iterating over the reader follows the stream: the loop waits
+ * at the tail, and ends only at the end of a sealed stream. {@link #toTail} ends at the current tail.
+ *
+ * <p><b>Cursors.</b> A reader that was opened with a cursor can {@link #commit} its position. With
+ * {@linkplain ConsumerOptions#withAutoCommit auto-commit}, a record counts as processed when the application asks for
+ * the next one, with {@link #next} or an iterator's {@code hasNext}. If the cursor is taken over or deleted, reads fail
+ * with CursorFenced or Deleted, including a read that is waiting.
+ *
+ * <p><b>Threads.</b> Use a reader from one thread at a time. Another thread can stop it with {@link Daybook#close}.
  */
 public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     private static final int RECORDS_MAX = 1_000;
@@ -25,102 +32,162 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
 
     private final LogStream stream;
     private final StreamReader reader;
-    private final @Nullable StreamCursor cursor;
+    private final @Nullable Committer committer;
 
-    private Iterator<ReadRecord> ready = Collections.emptyIterator(); // delivered, and not given out yet
-    private @Nullable ReadRecord first; // of them
-    private long offset; // behind the last record given out
-    private boolean ended;
+    /** The records that have been fetched and not yet returned: {@link #peeked}, and then these. */
+    private Iterator<ReadRecord> buffered = Collections.emptyIterator();
 
-    LogReader(LogStream stream, StreamReader reader, @Nullable StreamCursor cursor) {
+    private @Nullable ReadRecord peeked;
+    private long offset;
+    private boolean endOfStream;
+    private volatile boolean closed;
+
+    LogReader(LogStream stream, StreamReader reader, @Nullable Committer committer) {
         this.stream = stream;
         this.reader = reader;
-        this.cursor = cursor;
+        this.committer = committer;
         this.offset = reader.offset();
     }
 
-    /** The next record, once there is one; null at the end of a sealed stream. */
+    /** Waits for the next record and returns it. Returns null at the end of a sealed stream. */
     public @Nullable ReadRecord next() {
         return next(FOREVER);
     }
 
-    /** As the other, but null also when {@code maxWait} has passed. */
+    /** Returns the next record, or null if none arrives within {@code maxWait} or a sealed stream has ended. */
     public @Nullable ReadRecord next(Duration maxWait) {
         ReadRecord next = peek(maxWait, Long.MAX_VALUE);
-        first = null;
+        peeked = null;
         offset = next == null ? offset : next.offset() + 1;
         return next;
     }
 
-    /** The next record without taking it; null if there is none before offset {@code end}. */
+    /** Returns the next record without consuming it, or null if there is none before offset {@code end}. */
     private @Nullable ReadRecord peek(Duration maxWait, long end) {
-        while (first == null && !ready.hasNext() && !ended && offset < end) {
-            Records records = await(reader.next(RECORDS_MAX, BYTES_MAX, maxWait));
-            ended = records.endOfStream();
-            ready = records.iterator();
+        onRequestForMore();
+        while (peeked == null && !buffered.hasNext() && !endOfStream && offset < end) {
+            Records records = fetch(maxWait);
+            endOfStream = records.endOfStream();
+            buffered = records.iterator();
             if (records.isEmpty()) {
                 if (records.gaps().isEmpty()) {
                     return null;
                 }
                 offset = reader.offset();
+                onRequestForMore();
             }
         }
-        if (first == null && ready.hasNext()) {
-            first = ready.next();
+        if (peeked == null && buffered.hasNext()) {
+            peeked = buffered.next();
         }
-        return first == null || first.offset() >= end ? null : first;
+        return peeked == null || peeked.offset() >= end ? null : peeked;
     }
 
-    /** Offset behind the last record that was given out. */
+    private void onRequestForMore() {
+        if (committer == null) {
+            return;
+        }
+        // Without its cursor the reader must not return buffered records, which the next consumer also receives.
+        if (closed) {
+            throw new StreamException.Closed(
+                    StreamException.Outcome.NOT_APPLIED,
+                    "the reader of stream '%s' was closed".formatted(stream.name()));
+        }
+        committer.check();
+        committer.markProcessed(offset);
+    }
+
+    private Records fetch(Duration maxWait) {
+        try {
+            return await(reader.next(RECORDS_MAX, BYTES_MAX, maxWait));
+        } catch (StreamException.Closed readerClosed) {
+            // The loss of the cursor closes the reader, and is the failure to report.
+            if (committer != null) {
+                committer.check();
+            }
+            throw readerClosed;
+        }
+    }
+
+    /** Returns the offset after the last record that was returned. */
     public long offset() {
         return offset;
     }
 
-    /** Follows the stream. */
+    /** Returns an iterator that waits for new records at the tail. */
     @Override
     public Iterator<ReadRecord> iterator() {
-        return new Following(Long.MAX_VALUE);
+        return new RecordIterator(Long.MAX_VALUE);
     }
 
-    /** What is in the stream now, from the next record on. */
+    /** Returns the records from the reader's position to the current tail. */
     public Iterable<ReadRecord> toTail() {
         long tail = await(stream.tail());
-        return () -> new Following(tail);
+        return () -> new RecordIterator(tail);
     }
 
     /**
-     * Everything given out so far is done: whoever opens the cursor next goes on behind it. Waits until that is written, at most about a second.
+     * Commits all records that have been returned, and waits until the commit is durable. That takes one metadata
+     * write. The next reader of the cursor starts after these records.
      *
+     * @throws StreamException CursorFenced or Deleted if the cursor was taken over or deleted
      * @throws IllegalStateException if the reader was opened without a cursor
      */
     public void commit() {
-        if (cursor == null) {
-            throw new IllegalStateException("this reader has no cursor to move; name one when opening it");
-        }
-        await(cursor.commit(offset));
+        committer().commit(offset);
     }
 
-    /** The reader with futures behind this one, which is ahead of it by what {@link #next} has yet to give out. */
+    /**
+     * Commits all records that have been returned, without waiting. Commits that follow each other quickly share a
+     * metadata write, and {@link #close} waits for them. If the commit fails and no later commit has succeeded, the
+     * next read or {@code close} throws the failure, so the application may ignore the returned future.
+     *
+     * @return a future that completes on an I/O thread when the commit is durable
+     * @throws IllegalStateException if the reader was opened without a cursor
+     */
+    public CompletableFuture<Void> commitAsync() {
+        return committer().commitInBackground(offset);
+    }
+
+    private Committer committer() {
+        if (committer == null) {
+            throw new IllegalStateException(
+                    "cannot commit: the reader of stream '%s' has no cursor; open it with openReader(stream, cursor)"
+                            .formatted(stream.name()));
+        }
+        return committer;
+    }
+
+    /** Returns the underlying asynchronous reader. It is ahead of this reader by the records that are buffered here. */
     public StreamReader async() {
         return reader;
     }
 
+    /** Stops reads and starts the pending auto-commit, before the namespace is closed; any thread. */
+    void prepareClose() {
+        closed = true;
+        committer().flush();
+    }
+
+    /**
+     * Closes the reader, waits for pending commits and releases the cursor. Auto-commit does not commit the last record
+     * that was returned unless the application has asked for more, because its processing may have failed.
+     *
+     * @throws StreamException if a background commit has failed, and no earlier call has thrown that failure
+     */
     @Override
     public void close() {
+        closed = true;
         reader.close();
-        if (cursor != null) {
-            try {
-                await(cursor.release());
-            } catch (StreamException.CursorFenced | StreamException.Closed othersHaveIt) {
-                ended = true; // there is nothing to give back
-            }
+        if (committer != null) {
+            committer.close();
         }
     }
 
-    private final class Following implements Iterator<ReadRecord> {
+    private final class RecordIterator implements Iterator<ReadRecord> {
         private final long end;
 
-        Following(long end) {
+        RecordIterator(long end) {
             this.end = end;
         }
 

@@ -167,7 +167,7 @@ public interface Namespace extends AutoCloseable {
         return unsupported("skip what is gone");
     }
 
-    /** Takes a cursor of a stream; makes it at the oldest record if there is none. */
+    /** Acquires a cursor of a stream: see {@link LogStream#openCursor}. */
     default CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
         return unsupported("keep cursors");
     }
@@ -188,8 +188,8 @@ public interface Namespace extends AutoCloseable {
     }
 
     /**
-     * Closes writers and readers and waits for them, at most some seconds. Closing twice is harmless. In a stage on one of the threads that serve
-     * connections it returns at once, and the rest is done behind it.
+     * Closes writers and readers, releases cursors, and waits for that for a limited time. It is idempotent, and may be
+     * called from a shutdown hook. On an I/O thread it returns immediately, and closing continues in the background.
      */
     @Override
     void close();

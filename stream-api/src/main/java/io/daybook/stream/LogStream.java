@@ -42,10 +42,25 @@ public interface LogStream {
                         new StreamException.Unsupported("this kind of stream cannot skip what is gone", null));
     }
 
-    /** Takes a cursor of this stream; makes it at the oldest record if there is none. */
+    /**
+     * Acquires a cursor of this stream, and creates it at {@link CursorOptions#start} if it does not exist. Waits while
+     * another consumer holds the cursor; cancel the future to stop waiting.
+     */
     default CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
         return CompletableFuture.failedFuture(
                 new StreamException.Unsupported("this kind of stream cannot keep cursors", null));
+    }
+
+    /**
+     * Acquires a cursor again on behalf of the client of a proxy, without waiting, and fences the object that held it
+     * for that client. The {@linkplain StreamCursor#leaseEpoch lease epoch} stays the same, so the call is idempotent.
+     * Fails with CursorFenced if another consumer has acquired the cursor since, and with Deleted if it does not exist.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<StreamCursor> resumeCursor(String cursor, CursorOptions options, long leaseEpoch) {
+        return unsupported("serve a proxy");
     }
 
     /** Lists the cursors of this stream, sorted by name. */

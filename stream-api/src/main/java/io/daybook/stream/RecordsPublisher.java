@@ -1,6 +1,8 @@
 package io.daybook.stream;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Threads;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -9,14 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a {@link StreamReader} reads as a stream of events: each element is what one {@code next} gives, and nothing is read that was not requested. There is one subscriber;
- * further ones get an error. It gets {@code onComplete} at the end of a sealed stream. Cancelling closes the reader.
+ * Publishes what a {@link StreamReader} reads. Each element is the result of one {@code next}, and nothing is read
+ * without demand. Only one subscriber is accepted. Cancelling the subscription closes the reader.
+ *
+ * <p>A subscriber is never signalled on an I/O thread, so it may block without delaying other streams.
  */
 final class RecordsPublisher implements Flow.Publisher<Records> {
     private static final Logger LOG = LoggerFactory.getLogger(RecordsPublisher.class);
 
     private final StreamReader reader;
-    private final AtomicBoolean taken = new AtomicBoolean();
+    private final AtomicBoolean subscribed = new AtomicBoolean();
 
     RecordsPublisher(StreamReader reader) {
         this.reader = reader;
@@ -24,10 +28,13 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
 
     @Override
     public void subscribe(Flow.Subscriber<? super Records> subscriber) {
-        if (subscriber == null) {
-            throw new NullPointerException("who shall get the records? The subscriber is null");
-        }
-        if (taken.compareAndSet(false, true)) {
+        Objects.requireNonNull(subscriber, "the subscriber must not be null");
+        boolean first = subscribed.compareAndSet(false, true);
+        Threads.runBlocking(() -> onSubscribe(subscriber, first));
+    }
+
+    private void onSubscribe(Flow.Subscriber<? super Records> subscriber, boolean first) {
+        if (first) {
             Reading reading = new Reading(subscriber);
             subscriber.onSubscribe(reading);
             reading.begin();
@@ -45,7 +52,7 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
         }
     }
 
-    /** Signals come from one thread at a time: whoever finds no one at work does what there is to do. */
+    /** Signals are serialized: the thread that sets {@code working} handles all pending work. */
     private final class Reading implements Flow.Subscription {
         private final Flow.Subscriber<? super Records> subscriber;
 
@@ -75,8 +82,11 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
                 } else {
                     wanted = wanted + n < 0 ? Long.MAX_VALUE : wanted + n;
                 }
+                if (working || next != null && refused == null) {
+                    return; // the running or the next delivery sees the demand
+                }
             }
-            work();
+            Threads.runBlocking(this::work);
         }
 
         @Override
@@ -116,7 +126,7 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
                     synchronized (this) {
                         next = asked;
                     }
-                    asked.whenComplete((records, unread) -> work());
+                    asked.whenComplete((records, unread) -> Threads.runBlocking(this::work));
                 } else {
                     deliver(ready);
                 }
@@ -126,7 +136,7 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
             }
         }
 
-        /** Gives out what {@code ready}, which is complete, has. */
+        /** Signals the outcome of a completed read. */
         private void deliver(CompletableFuture<Records> ready) {
             synchronized (this) {
                 next = null;
@@ -144,7 +154,10 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
                         subscriber.onNext(records);
                     } catch (RuntimeException | Error bug) {
                         end();
-                        LOG.error("a subscriber of stream {} failed, and gets nothing more", reader.stream(), bug);
+                        LOG.error(
+                                "a subscriber of stream {} failed; its subscription is cancelled",
+                                reader.stream(),
+                                bug);
                         return;
                     }
                 }
@@ -154,7 +167,7 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
             });
         }
 
-        /** False if it was over before. */
+        /** Ends the subscription; returns false if it had already ended. */
         private boolean end() {
             synchronized (this) {
                 if (over) {

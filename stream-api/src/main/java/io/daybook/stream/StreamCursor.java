@@ -1,37 +1,65 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A named place in a stream that the cluster keeps, for a consumer that may go on elsewhere. One process holds it at a time; who takes it ends the right of whoever had it.
+ * A named, durable consumer offset. One consumer holds a cursor at a time; acquiring it fences the previous holder.
  *
- * <p>To commit an offset says that everything before it is done. So a consumer that stops starts again behind its last commit, and meets what it had done since once more.
+ * <p>Committing an offset states that all records before it have been processed. A consumer that restarts resumes at
+ * the last committed offset, so it receives the records that it processed after that commit again.
  *
- * <p><b>Threads.</b> Safe from any thread; futures complete on a loop and fail with {@link StreamException}.
+ * <p><b>Threads.</b> Safe from any thread. Futures complete on an I/O thread and fail with {@link StreamException}.
  *
  * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
  * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface StreamCursor extends AutoCloseable {
 
+    /** Returns the name of the cursor. */
     String name();
 
-    /** The offset committed last, as far as this process knows. */
+    /** Returns the last offset that this holder knows to be committed. */
     long offset();
 
     /**
-     * Everything before {@code offset} is done. Commits that follow each other quickly are written together, once a second; the future tells when. Fails with Invalid if the
-     * cursor stands further on, and with CursorFenced if somebody else holds it now.
+     * Commits an offset with one metadata write. Commits that arrive while a write is in flight share the next write.
+     *
+     * @param offset the offset of the first record that has not been processed
+     * @return a future that completes when the offset is durable. It fails with Invalid if a larger offset has been
+     *     committed, with CursorFenced if another consumer has taken the cursor, and with Deleted if it was deleted.
      */
     CompletableFuture<Void> commit(long offset);
 
-    /** Puts the cursor anywhere, also back. */
+    /** Moves the cursor as {@link #commit} does, but also backwards. */
     CompletableFuture<Void> reset(long offset);
 
-    /** Writes what was committed and gives the cursor back, so that another process need not wait for it; completes when that is done. */
+    /**
+     * Writes the pending commits and releases the cursor, so that the next consumer does not wait for the lease to
+     * expire. Closing the namespace releases its cursors too.
+     */
     CompletableFuture<Void> release();
 
-    /** As {@link #release}, without waiting. */
+    /**
+     * Returns a future that completes when this object no longer holds the cursor. It completes normally after a
+     * release. It fails with CursorFenced when another consumer takes the cursor, and with Deleted when the cursor is
+     * deleted, even if no commit is pending.
+     */
+    default CompletableFuture<Void> closed() {
+        return new CompletableFuture<>();
+    }
+
+    /**
+     * Returns the number of this acquisition, for {@link LogStream#resumeCursor}; 0 if it is not known.
+     *
+     * @hidden
+     */
+    @Internal
+    default long leaseEpoch() {
+        return 0;
+    }
+
+    /** Starts to {@linkplain #release release} the cursor, without waiting for the result. */
     @Override
     default void close() {
         release();

@@ -30,8 +30,10 @@ public interface StreamReader extends AutoCloseable {
     CompletableFuture<Records> next(int maxRecords, long maxBytes, Duration maxWait);
 
     /**
-     * The same records for a subscriber, which says how many it wants: each element is what one {@link #next()} gives. For one subscriber; it gets {@code onComplete}
-     * at the end of a sealed stream, and the reader is closed when the subscription ends.
+     * Returns a publisher for one subscriber. Each element is the result of one {@link #next()}. The subscriber gets
+     * {@code onComplete} at the end of a sealed stream, and the reader is closed when the subscription ends.
+     *
+     * <p>The subscriber is never called on an I/O thread, so it may be slow and may make blocking calls.
      */
     default Flow.Publisher<Records> publisher() {
         return new RecordsPublisher(this);

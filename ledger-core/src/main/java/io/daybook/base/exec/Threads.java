@@ -24,6 +24,18 @@ public final class Threads {
         return Executors.newSingleThreadExecutor(work -> thread(name, work, FailureHandler.logging()));
     }
 
+    /**
+     * Runs application code that may block. On a thread that {@linkplain #serving serves connections} it is handed to a
+     * pool that has one daemon thread per running task; on any other thread it runs inside this call.
+     */
+    public static void runBlocking(Runnable work) {
+        if (serving()) {
+            CallbackPool.EXECUTOR.execute(work);
+        } else {
+            work.run();
+        }
+    }
+
     private static Thread prepared(Thread thread, FailureHandler failures) {
         thread.setDaemon(true);
         thread.setUncaughtExceptionHandler((failed, failure) -> failures.onFailure(failed.getName(), failure));
@@ -49,6 +61,12 @@ public final class Threads {
     /** Runs {@code work} on a thread of its own when the process is told to end; the process waits for it. */
     public static void onExit(Runnable work) {
         Runtime.getRuntime().addShutdownHook(new Thread(work, "db-exit"));
+    }
+
+    private static final class CallbackPool {
+        private static final AtomicInteger NEXT = new AtomicInteger();
+        static final ExecutorService EXECUTOR = Executors.newCachedThreadPool(
+                work -> thread("db-callback-" + NEXT.getAndIncrement(), work, FailureHandler.logging()));
     }
 
     private static final class ServingThread extends Thread {

@@ -1,9 +1,11 @@
 package io.daybook.namespace.client;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
@@ -21,53 +23,90 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor that this process holds. Whoever takes it raises its lease epoch, so a write of ours under an older one is refused; while we hold it, each write, if only a third of
- * the lease after the one before, shows others that we live. Belongs to the loop, except the public methods.
+ * A cursor that this process holds.
+ *
+ * <p>At most one write is in flight. A commit starts a write immediately, or else shares the write that follows the one
+ * in flight. Every write is conditional on the node's version and renews the lease; an idle holder writes a heartbeat
+ * after a third of the lease. The node is read only after a failed write, after the lease has run out, and when a
+ * watch reports that a cursor of the stream may have been taken over or deleted.
+ *
+ * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All state belongs to the loop.
  */
 final class HeldCursor implements StreamCursor {
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final long PAUSE_NANOS = 200_000_000;
-    // Earlier releases delete a cursor without raising the version of its parent. Below this version, a cursor that was
-    // created again is likely to reach the same version, so the node is read before each write.
-    private static final int YOUNG = 100;
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(200);
+    private static final Duration OUTAGE_BACKOFF = Duration.ofSeconds(1);
+    private static final Duration IDLE_CHECK_INTERVAL = Duration.ofDays(1);
 
     private final CursorNodes nodes;
     private final StreamId stream;
     private final StreamName name;
     private final Loop loop;
-    private final Duration lease;
+    private final long leaseEpoch;
+    private final long leaseNanos;
+    private final PeriodicTask holderCheck;
+    private final MetaStore.Watch watch;
+    private final Promise<Void> closed;
 
-    private CursorRecord record; // as last written
+    private CursorRecord written;
     private CursorNodes.Version version;
-    private long wanted; // offset to be written
+    private long writtenNanos;
+    private boolean versionInDoubt;
+    private boolean holderCheckFailed;
+    private Loop.@Nullable Timer heartbeat;
+
+    private long requestedOffset;
     private boolean writing;
     private boolean releasing;
-    private @Nullable StreamException over;
-    private long writtenNanos;
-    private Loop.@Nullable Timer timer;
-    private List<Promise<Void>> waiting = new ArrayList<>(); // for the next write
-    private volatile long offset; // committed
 
-    /** Holds the cursor as {@code record} says, which was written with {@code version}. */
-    HeldCursor(
+    /** The callers that wait for the next write. */
+    private List<Promise<Void>> waiting = new ArrayList<>();
+
+    /** Why the cursor was lost, if it was. */
+    private @Nullable StreamException loss;
+
+    private volatile long committedOffset;
+
+    private HeldCursor(
             CursorNodes nodes,
             StreamId stream,
             StreamName name,
-            CursorRecord record,
+            CursorRecord written,
             CursorNodes.Version version,
             Loop loop) {
         this.nodes = nodes;
         this.stream = stream;
         this.name = name;
         this.loop = loop;
-        this.record = record;
+        this.written = written;
         this.version = version;
-        this.wanted = record.getOffset();
-        this.offset = record.getOffset();
-        this.lease = Duration.ofMillis(record.getLeaseMs());
         this.writtenNanos = loop.clock().nanos();
-        writeIn(lease.dividedBy(3).toNanos());
+        this.requestedOffset = written.getOffset();
+        this.committedOffset = written.getOffset();
+        this.leaseEpoch = written.getLeaseEpoch();
+        this.leaseNanos = Duration.ofMillis(written.getLeaseMs()).toNanos();
+        this.closed = loop.promise();
+        this.holderCheck = new PeriodicTask(
+                loop,
+                "the check of cursor '%s'".formatted(name),
+                () -> holderCheckFailed ? OUTAGE_BACKOFF : IDLE_CHECK_INTERVAL,
+                this::checkHolder);
+        this.watch = nodes.watchHolders(stream, holderCheck::trigger, loop);
+    }
+
+    /** Starts to hold a cursor whose node contains {@code written} at {@code version}; only from the loop. */
+    static HeldCursor start(
+            CursorNodes nodes,
+            StreamId stream,
+            StreamName name,
+            CursorRecord written,
+            CursorNodes.Version version,
+            Loop loop) {
+        HeldCursor cursor = new HeldCursor(nodes, stream, name, written, version, loop);
+        cursor.scheduleHeartbeat(cursor.leaseNanos / 3);
+        // The cursor may have been taken over before the watch was set.
+        cursor.holderCheck.trigger();
+        return cursor;
     }
 
     @Override
@@ -77,188 +116,245 @@ final class HeldCursor implements StreamCursor {
 
     @Override
     public long offset() {
-        return offset;
+        return committedOffset;
     }
 
     @Override
-    public CompletableFuture<Void> commit(long to) {
-        return move(to, false);
+    public long leaseEpoch() {
+        return leaseEpoch;
     }
 
     @Override
-    public CompletableFuture<Void> reset(long to) {
-        return move(to, true);
+    public CompletableFuture<Void> commit(long offset) {
+        return submit(result -> move(offset, false, result));
     }
 
-    private CompletableFuture<Void> move(long to, boolean anywhere) {
-        return ask(moved -> {
-            if (to < 0 || !anywhere && to < wanted) {
-                moved.completeExceptionally(new StreamException.Invalid(
-                        "cursor '%s' stands at offset %d and cannot be committed at %d; reset it to go back"
-                                .formatted(name, wanted, to)));
-                return;
-            }
-            wanted = to;
-            waiting.add(moved);
-            writeIn(anywhere ? 0 : INTERVAL.toNanos());
-        });
+    @Override
+    public CompletableFuture<Void> reset(long offset) {
+        return submit(result -> move(offset, true, result));
     }
 
     @Override
     public CompletableFuture<Void> release() {
-        return ask(released -> {
-            releasing = true;
-            waiting.add(released);
-            writeIn(0);
+        return submit(result -> {
+            if (closed.isDone()) {
+                result.follow(closed);
+            } else {
+                releasing = true;
+                enqueue(result);
+            }
         });
     }
 
-    private CompletableFuture<Void> ask(Consumer<Promise<Void>> step) {
-        Promise<Void> answer = loop.promise();
+    @Override
+    public CompletableFuture<Void> closed() {
+        return loop.adopt(closed);
+    }
+
+    /** Always queues the request, so that a call on the loop cannot overtake an earlier one from another thread. */
+    private CompletableFuture<Void> submit(Consumer<Promise<Void>> request) {
+        Promise<Void> result = loop.promise();
         try {
-            loop.run(() -> {
-                if (over != null) {
-                    answer.completeExceptionally(over);
-                } else if (releasing) {
-                    answer.completeExceptionally(released());
-                } else {
-                    step.accept(answer);
-                }
-            });
+            loop.execute(() -> request.accept(result));
         } catch (RejectedExecutionException loopEnded) {
             return CompletableFuture.failedFuture(released());
         }
-        return answer;
+        return result;
+    }
+
+    private void move(long offset, boolean mayGoBack, Promise<Void> result) {
+        if (loss != null) {
+            reject(loss, result);
+        } else if (releasing) {
+            result.completeExceptionally(released());
+        } else if (offset < 0) {
+            result.completeExceptionally(new StreamException.Invalid(
+                    "cannot move cursor '%s' to negative offset %d".formatted(name, offset)));
+        } else if (offset < requestedOffset && !mayGoBack) {
+            result.completeExceptionally(new StreamException.Invalid(
+                    "cannot commit offset %d: cursor '%s' is at offset %d; reset it to go back"
+                            .formatted(offset, name, requestedOffset)));
+        } else {
+            requestedOffset = offset;
+            enqueue(result);
+        }
+    }
+
+    /** Fails a commit after a loss. A deleted cursor that has been created again is reported as taken. */
+    private void reject(StreamException reason, Promise<Void> result) {
+        if (reason instanceof StreamException.Deleted) {
+            nodes.read(stream, name, loop)
+                    .onComplete(
+                            found -> result.completeExceptionally(found == null ? reason : fenced(name, found.value())),
+                            unreadable -> result.completeExceptionally(reason));
+        } else {
+            result.completeExceptionally(reason);
+        }
+    }
+
+    private void enqueue(Promise<Void> result) {
+        waiting.add(result);
+        write();
+    }
+
+    // ---- writing
+
+    private void write() {
+        if (writing || closed.isDone()) {
+            return;
+        }
+        writing = true;
+        List<Promise<Void>> callers = waiting;
+        waiting = new ArrayList<>();
+        CursorRecord next = written.toBuilder()
+                .setOffset(requestedOffset)
+                .setHolder(releasing ? "" : written.getHolder())
+                .setUpdatedMs(loop.clock().millis())
+                .build();
+        Retry.until(
+                        loop,
+                        Deadline.after(loop.clock(), WRITE_TIMEOUT),
+                        (failures, failure) -> isConflict(failure) ? Duration.ZERO : RETRY_BACKOFF,
+                        HeldCursor::isRetryable,
+                        () -> attemptWrite(next))
+                .onComplete(
+                        nextVersion -> onWritten(next, nextVersion, callers),
+                        failure -> onWriteFailed(failure, callers));
+    }
+
+    private Promise<CursorNodes.Version> attemptWrite(CursorRecord next) {
+        // Earlier releases delete a cursor without raising the version of its parent, so a cursor that was created
+        // again can reach the same version. The watch reports that, unless this process was paused or disconnected.
+        boolean readFirst = versionInDoubt || loop.clock().nanos() - writtenNanos >= leaseNanos;
+        versionInDoubt = true;
+        if (!readFirst) {
+            return nodes.replace(stream, name, next, version, loop);
+        }
+        return readIfHeld().thenCompose(found -> nodes.replace(stream, name, next, found.version(), loop));
+    }
+
+    private static boolean isRetryable(Throwable failure) {
+        return failure instanceof MetaException;
+    }
+
+    private static boolean isConflict(Throwable failure) {
+        return failure instanceof MetaException meta
+                && (meta.kind() == MetaException.Kind.BAD_VERSION || meta.kind() == MetaException.Kind.NO_NODE);
+    }
+
+    private void onWritten(CursorRecord next, CursorNodes.Version nextVersion, List<Promise<Void>> callers) {
+        writing = false;
+        written = next;
+        version = nextVersion;
+        versionInDoubt = false;
+        writtenNanos = loop.clock().nanos();
+        committedOffset = next.getOffset();
+        callers.forEach(caller -> caller.complete(null));
+        if (next.getHolder().isEmpty()) {
+            stop(null);
+        } else {
+            writeNext(leaseNanos / 3);
+        }
+    }
+
+    private void onWriteFailed(Throwable failure, List<Promise<Void>> callers) {
+        writing = false;
+        if (failure instanceof StreamException lost) {
+            callers.forEach(caller -> caller.completeExceptionally(lost));
+            stop(lost);
+        } else {
+            StreamException unavailable = new StreamException.Unavailable(
+                    Outcome.UNKNOWN, "cannot write cursor '%s': %s".formatted(name, failure.getMessage()), failure);
+            callers.forEach(caller -> caller.completeExceptionally(unavailable));
+            writeNext(OUTAGE_BACKOFF.toNanos());
+        }
+    }
+
+    private void writeNext(long heartbeatDelayNanos) {
+        if (waiting.isEmpty()) {
+            scheduleHeartbeat(heartbeatDelayNanos);
+        } else {
+            write();
+        }
+    }
+
+    private void scheduleHeartbeat(long delayNanos) {
+        cancelHeartbeat();
+        if (!closed.isDone()) {
+            heartbeat = loop.schedule(delayNanos, this::write);
+        }
+    }
+
+    private void cancelHeartbeat() {
+        if (heartbeat != null) {
+            heartbeat.cancel();
+        }
+    }
+
+    // ---- losing the cursor
+
+    private Promise<?> checkHolder() {
+        holderCheckFailed = true;
+        return readIfHeld().thenRun(() -> holderCheckFailed = false).recover(StreamException.class, lost -> {
+            // During a release the next holder is no loss, and the write reports the outcome.
+            if (!releasing) {
+                stop(lost);
+            }
+            return null;
+        });
+    }
+
+    /** Reads the node. Fails with a {@link StreamException} if this object no longer holds the cursor. */
+    private Promise<CursorNodes.Stored> readIfHeld() {
+        return nodes.read(stream, name, loop).thenApply(found -> {
+            if (found == null) {
+                throw deleted(name);
+            }
+            if (!isOurs(found.value())) {
+                throw fenced(name, found.value());
+            }
+            return found;
+        });
+    }
+
+    /** Compares the holder too, because a cursor that was deleted and created again can reach the same epoch. */
+    private boolean isOurs(CursorRecord found) {
+        boolean releasedByUs = releasing && found.getHolder().isEmpty() && found.getOffset() == requestedOffset;
+        return found.getLeaseEpoch() == leaseEpoch && (found.getHolder().equals(written.getHolder()) || releasedByUs);
+    }
+
+    /** @param reason why the cursor was lost, or null after a release */
+    private void stop(@Nullable StreamException reason) {
+        if (closed.isDone()) {
+            return;
+        }
+        loss = reason;
+        cancelHeartbeat();
+        holderCheck.close();
+        watch.close();
+        waiting.add(closed);
+        for (Promise<Void> caller : waiting) {
+            if (reason == null) {
+                caller.complete(null);
+            } else {
+                caller.completeExceptionally(reason);
+            }
+        }
+        waiting.clear();
+    }
+
+    static StreamException deleted(StreamName name) {
+        return new StreamException.Deleted(
+                Outcome.NOT_APPLIED, "cursor '%s' was deleted; open it again to create a new one".formatted(name));
+    }
+
+    static StreamException fenced(StreamName name, CursorRecord found) {
+        return new StreamException.CursorFenced("cursor '%s' was taken over by %s; stop consuming, or open it again"
+                .formatted(name, found.getHolder().isEmpty() ? "another consumer" : found.getHolder()));
     }
 
     private StreamException released() {
         return new StreamException.Closed(
                 Outcome.NOT_APPLIED, "cursor '%s' was released; open it again".formatted(name));
-    }
-
-    /** Writes so long after the last write, at the latest; a write that is due earlier stays so. */
-    private void writeIn(long nanosAfterLast) {
-        if (timer != null) {
-            timer.cancel();
-        }
-        long wait = waiting.isEmpty() ? nanosAfterLast : Math.min(nanosAfterLast, INTERVAL.toNanos());
-        timer = loop.schedule(Math.max(0, writtenNanos + wait - loop.clock().nanos()), this::write);
-    }
-
-    private void write() {
-        if (writing || over != null) {
-            return;
-        }
-        writing = true;
-        List<Promise<Void>> told = waiting;
-        waiting = new ArrayList<>();
-        CursorRecord next = record.toBuilder()
-                .setOffset(wanted)
-                .setHolder(releasing ? "" : record.getHolder())
-                .setUpdatedMs(loop.clock().millis())
-                .build();
-        Deadline deadline = Deadline.after(loop.clock(), PATIENCE);
-        if (version.node() < YOUNG) {
-            readBack(next, told, deadline);
-        } else {
-            write(next, told, deadline);
-        }
-    }
-
-    private void write(CursorRecord next, List<Promise<Void>> told, Deadline deadline) {
-        Futures.whenDone(nodes.replace(stream, name, next, version, loop), loop, (written, failure) -> {
-            if (written != null) {
-                onWritten(next, written, told);
-            } else if (failure instanceof MetaException meta && meta.kind() == MetaException.Kind.NO_NODE) {
-                end(deleted(), told);
-            } else {
-                boolean changed =
-                        failure instanceof MetaException meta && meta.kind() == MetaException.Kind.BAD_VERSION;
-                again(failure, changed ? 0 : PAUSE_NANOS, next, told, deadline);
-            }
-        });
-    }
-
-    /** Looks at the node and writes again after a pause, unless the time is up. */
-    private void again(
-            @Nullable Throwable failure,
-            long pauseNanos,
-            CursorRecord next,
-            List<Promise<Void>> told,
-            Deadline deadline) {
-        if (!deadline.expired(loop.clock())) {
-            loop.schedule(pauseNanos, () -> readBack(next, told, deadline));
-            return;
-        }
-        writing = false;
-        StreamException unavailable = new StreamException.Unavailable(
-                Outcome.UNKNOWN,
-                "cursor '%s' could not be written: %s"
-                        .formatted(name, failure == null ? "no answer" : failure.getMessage()),
-                failure);
-        told.forEach(promise -> promise.completeExceptionally(unavailable));
-        writeIn(INTERVAL.toNanos());
-    }
-
-    /** The node tells whether we still hold it. */
-    private void readBack(CursorRecord next, List<Promise<Void>> told, Deadline deadline) {
-        Futures.whenDone(nodes.read(stream, name, loop), loop, (found, failure) -> {
-            if (failure instanceof StreamException malformed) {
-                end(malformed, told);
-                return;
-            } else if (failure != null) {
-                again(failure, PAUSE_NANOS, next, told, deadline);
-                return;
-            } else if (found == null) {
-                end(deleted(), told);
-                return;
-            } else if (!isOurs(found.value(), next)) {
-                end(
-                        new StreamException.CursorFenced("cursor '%s' is held by %s now"
-                                .formatted(
-                                        name,
-                                        found.value().getHolder().isEmpty()
-                                                ? "nobody, but was taken since"
-                                                : found.value().getHolder())),
-                        told);
-                return;
-            }
-            version = found.version();
-            write(next, told, deadline);
-        });
-    }
-
-    /** Compares the holder too, because a cursor that was deleted and created again can reach the same epoch. */
-    private boolean isOurs(CursorRecord found, CursorRecord next) {
-        return found.getLeaseEpoch() == record.getLeaseEpoch()
-                && (found.getHolder().equals(record.getHolder()) || found.equals(next));
-    }
-
-    private StreamException deleted() {
-        return new StreamException.Deleted(Outcome.NOT_APPLIED, "cursor '%s' was deleted".formatted(name));
-    }
-
-    private void onWritten(CursorRecord next, CursorNodes.Version nextVersion, List<Promise<Void>> told) {
-        writing = false;
-        record = next;
-        version = nextVersion;
-        offset = next.getOffset();
-        writtenNanos = loop.clock().nanos();
-        told.forEach(promise -> promise.complete(null));
-        if (next.getHolder().isEmpty()) {
-            over = released();
-            waiting.forEach(promise -> promise.completeExceptionally(over));
-        } else if (releasing) {
-            writeIn(0);
-        } else {
-            writeIn(waiting.isEmpty() ? lease.dividedBy(3).toNanos() : INTERVAL.toNanos());
-        }
-    }
-
-    private void end(StreamException why, List<Promise<Void>> told) {
-        writing = false;
-        over = why;
-        told.forEach(promise -> promise.completeExceptionally(why));
-        waiting.forEach(promise -> promise.completeExceptionally(why));
     }
 }

@@ -55,7 +55,12 @@ record NamedStream(StoredNamespace namespace, String name, StreamId id, Optional
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
-        return namespace.openCursor(id, cursor, options);
+        return namespace.openCursor(id, cursor, options, OptionalLong.empty());
+    }
+
+    @Override
+    public CompletableFuture<StreamCursor> resumeCursor(String cursor, CursorOptions options, long leaseEpoch) {
+        return namespace.openCursor(id, cursor, options, OptionalLong.of(leaseEpoch));
     }
 
     @Override

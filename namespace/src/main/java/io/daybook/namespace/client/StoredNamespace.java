@@ -87,6 +87,7 @@ final class StoredNamespace implements Namespace {
     private final Closing closing;
     private final Set<Promise<?>> waitedFor = ConcurrentHashMap.newKeySet(); // by callers
     private final Set<StreamWriter> openWriters = ConcurrentHashMap.newKeySet();
+    private final Set<StreamCursor> openCursors = ConcurrentHashMap.newKeySet();
     private final Set<StreamReader> seenReaders = // until nobody holds them: a reader does not tell when it is closed
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
     private final AtomicLong cursorAttempts = new AtomicLong();
@@ -256,7 +257,14 @@ final class StoredNamespace implements Namespace {
     @Override
     public CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
         Objects.requireNonNull(options, "a cursor is opened with options, such as CursorOptions.DEFAULT");
-        return named(name, parsed -> found(parsed).thenCompose(id -> cursor(id, cursor, options)), StreamCursor::close);
+        CompletableFuture<Void> abandoned = new CompletableFuture<>();
+        return whenAbandoned(
+                named(
+                        name,
+                        parsed -> found(parsed)
+                                .thenCompose(id -> cursor(id, cursor, options, OptionalLong.empty(), abandoned)),
+                        StreamCursor::close),
+                abandoned);
     }
 
     @Override
@@ -284,7 +292,7 @@ final class StoredNamespace implements Namespace {
         return cursors.read(id, mark, loop).thenApply(found -> {
             if (found == null) {
                 throw new StreamException.NotFound(
-                        "there is no cursor '%s' of that stream; take it once to make it".formatted(mark));
+                        "the stream has no cursor '%s'; a consumer creates it when it first opens it".formatted(mark));
             }
             return found.value().getOffset();
         });
@@ -307,11 +315,15 @@ final class StoredNamespace implements Namespace {
                 all.add(writer.closed());
             });
         }
-        CompletableFuture<Void> writersClosed = CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]));
+        for (StreamCursor cursor : openCursors) {
+            all.add(cursor.release());
+        }
+        CompletableFuture<Void> handlesClosed = CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]));
         Deadline deadline = Deadline.after(loop.clock(), CLOSE_PATIENCE);
-        while (!await(writersClosed, ANSWER_PATIENCE)) {
+        while (!await(handlesClosed, ANSWER_PATIENCE)) {
             if (deadline.expired(loop.clock()) || !answers()) {
-                LOG.warn("a namespace was closed before all its writers were; their streams will be recovered");
+                LOG.warn("a namespace was closed before its writers and cursors were released; "
+                        + "the streams will be recovered, and the leases of the cursors will expire");
                 openWriters.forEach(writer -> unlessLoopEnded(writer::abort));
                 return;
             }
@@ -357,9 +369,12 @@ final class StoredNamespace implements Namespace {
         return onLoop(() -> reader(id, start, options), StreamReader::close);
     }
 
-    CompletableFuture<StreamCursor> openCursor(StreamId id, String cursor, CursorOptions options) {
+    CompletableFuture<StreamCursor> openCursor(
+            StreamId id, String cursor, CursorOptions options, OptionalLong resumedEpoch) {
         Objects.requireNonNull(options, "a cursor is opened with options, such as CursorOptions.DEFAULT");
-        return onLoop(() -> cursor(id, cursor, options), StreamCursor::close);
+        CompletableFuture<Void> abandoned = new CompletableFuture<>();
+        return whenAbandoned(
+                onLoop(() -> cursor(id, cursor, options, resumedEpoch, abandoned), StreamCursor::close), abandoned);
     }
 
     CompletableFuture<StreamInfo> delete(NamedStream stream) {
@@ -504,13 +519,55 @@ final class StoredNamespace implements Namespace {
         });
     }
 
-    private CompletableFuture<StreamCursor> cursor(StreamId id, String name, CursorOptions options) {
-        StreamName mark = new StreamName(name);
+    /** @param abandoned completes when the caller no longer waits for the cursor */
+    private CompletableFuture<StreamCursor> cursor(
+            StreamId id,
+            String name,
+            CursorOptions options,
+            OptionalLong resumedEpoch,
+            CompletableFuture<Void> abandoned) {
+        StreamName parsed = new StreamName(name);
         String holder =
                 "%s (%s/%d)".formatted(instances.address(), instances.instanceId(), cursorAttempts.incrementAndGet());
         return directory
                 .metadata(id)
-                .thenCompose(record -> CursorTaking.take(cursors, id, mark, options, holder, record.head(), loop));
+                .thenCompose(metadata -> {
+                    Promise<StreamCursor> acquired = new CursorAcquisition(
+                                    cursors,
+                                    id,
+                                    parsed,
+                                    options,
+                                    holder,
+                                    resumedEpoch,
+                                    () -> startOffset(metadata, options.start()),
+                                    loop)
+                            .start();
+                    abandoned.thenRun(() -> acquired.cancel(false));
+                    return acquired;
+                })
+                .thenApply(cursor -> {
+                    openCursors.add(cursor);
+                    cursor.closed().whenComplete((done, failure) -> openCursors.remove(cursor));
+                    if (closed) {
+                        cursor.close();
+                    }
+                    return cursor;
+                });
+    }
+
+    private CompletableFuture<Long> startOffset(StreamMetadata stream, StartPosition start) {
+        return start.kind() == StartPosition.Kind.HEAD ? loop.completed(stream.head()) : offset(stream.id(), start);
+    }
+
+    /** Returns {@code result}, and completes {@code abandoned} if it is cancelled or fails. */
+    private static <T> CompletableFuture<T> whenAbandoned(
+            CompletableFuture<T> result, CompletableFuture<Void> abandoned) {
+        result.whenComplete((value, failure) -> {
+            if (failure != null) {
+                abandoned.complete(null);
+            }
+        });
+        return result;
     }
 
     private static StreamInfo info(Tail tail) {

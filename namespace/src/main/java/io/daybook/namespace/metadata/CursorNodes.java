@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Cursors as nodes of a {@link MetaStore}, below their stream. Safe from any thread; names follow the rules of streams' names. */
+/** Stores cursors as nodes of a {@link MetaStore}, with one parent node per stream. Safe from any thread. */
 public final class CursorNodes {
     private final MetaStore store;
     private final NamespaceLayout layout;
@@ -41,9 +41,9 @@ public final class CursorNodes {
      * starts at 0 again when a cursor is deleted and created again.
      *
      * @param node the version of the cursor's node
-     * @param deletions the version of its parent, which each deletion of a cursor raises
+     * @param parent the version of its parent, which each deletion and each takeover of a cursor raises
      */
-    public record Version(int node, int deletions) {}
+    public record Version(int node, int parent) {}
 
     /** A cursor as it was read. */
     public record Stored(CursorRecord value, Version version) {}
@@ -69,7 +69,7 @@ public final class CursorNodes {
         }
     }
 
-    /** Makes the cursor. Fails with NODE_EXISTS if it is there. */
+    /** Creates a cursor. Fails with NODE_EXISTS if it exists. */
     public Promise<Void> create(StreamId stream, StreamName name, CursorRecord record, Loop loop) {
         return store.ensure(layout.cursors(stream), loop)
                 .thenCompose(
@@ -81,8 +81,25 @@ public final class CursorNodes {
     public Promise<Version> replace(StreamId stream, StreamName name, CursorRecord record, Version version, Loop loop) {
         List<Op> write = List.of(
                 new Op.Set(layout.cursor(stream, name), record.toByteArray(), version.node()),
-                new Op.CheckVersion(layout.cursors(stream), version.deletions()));
-        return store.multi(write, loop).thenApply(done -> new Version(version.node() + 1, version.deletions()));
+                new Op.CheckVersion(layout.cursors(stream), version.parent()));
+        return store.multi(write, loop).thenApply(done -> new Version(version.node() + 1, version.parent()));
+    }
+
+    /** Changes the cursor as {@link #replace} does, and notifies its holder through {@link #watchHolders}. */
+    public Promise<Version> takeOver(
+            StreamId stream, StreamName name, CursorRecord record, Version version, Loop loop) {
+        List<Op> write = List.of(
+                new Op.Set(layout.cursor(stream, name), record.toByteArray(), version.node()),
+                new Op.Set(layout.cursors(stream), new byte[0], version.parent()));
+        return store.multi(write, loop).thenApply(done -> new Version(version.node() + 1, version.parent() + 1));
+    }
+
+    /**
+     * Calls {@code changed} after a cursor of the stream may have been taken over or deleted. The watch is on the
+     * parent node, so commits do not trigger it.
+     */
+    public MetaStore.Watch watchHolders(StreamId stream, Runnable changed, Loop loop) {
+        return store.watch(layout.cursors(stream), changed, loop);
     }
 
     /** Returns the operations that delete a cursor, as part of a transaction. */
@@ -109,7 +126,7 @@ public final class CursorNodes {
                 .thenApply(done -> found);
     }
 
-    /** The smallest offset that a kept cursor of {@code stream} has yet to read; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the smallest offset of the kept cursors of a stream, or {@link Long#MAX_VALUE} if it has none. */
     public Promise<Long> firstUnread(StreamId stream, Loop loop) {
         Promise<Long> first = loop.promise();
         Futures.whenDone(list(stream, loop), loop, (cursors, failure) -> {

@@ -1,0 +1,159 @@
+package io.daybook.namespace;
+
+import static io.daybook.namespace.Waiting.await;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.time.Deadline;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commits the position of a {@link LogReader} to its cursor, and keeps background failures until the application's next
+ * call.
+ *
+ * <p>Thread safety: the application, the auto-commit timer, I/O threads and {@link Daybook#close} all use this object.
+ * Commits are submitted under its lock, so that the cursor receives them in increasing order.
+ */
+final class Committer {
+    private final StreamCursor cursor;
+    private final @Nullable Executor autoCommitTimer;
+
+    /** All records before this offset have been processed. Guarded by this, as are the next two fields. */
+    private long processed;
+
+    private long submitted;
+    private boolean autoCommitScheduled;
+
+    private volatile @Nullable StreamException loss;
+    private volatile @Nullable Failure unreported;
+    private volatile @Nullable Throwable lastReported;
+
+    private record Failure(long offset, RuntimeException cause) {}
+
+    Committer(StreamCursor cursor, ConsumerOptions options) {
+        this.cursor = cursor;
+        this.processed = cursor.offset();
+        this.submitted = processed;
+        this.autoCommitTimer = options.autoCommit()
+                ? CompletableFuture.delayedExecutor(
+                        Deadline.nanos(options.autoCommitInterval()), TimeUnit.NANOSECONDS, Runnable::run)
+                : null;
+    }
+
+    /** Starts to watch the cursor. Calls {@code onLoss} when it is taken over or deleted. */
+    void watch(Runnable onLoss) {
+        cursor.closed().whenComplete((released, failure) -> {
+            if (failure != null
+                    && Futures.cause(failure) instanceof StreamException reason
+                    && !(reason instanceof StreamException.Unsupported)) {
+                loss = reason;
+                onLoss.run();
+            }
+        });
+    }
+
+    /** Throws if the cursor was lost, and once for a background commit that has failed. */
+    void check() {
+        StreamException lost = loss;
+        if (lost != null) {
+            throw reported(lost);
+        }
+        throwUnreported();
+    }
+
+    /** Notes that the application has processed the records before {@code offset}. */
+    void markProcessed(long offset) {
+        if (autoCommitTimer == null) {
+            return;
+        }
+        synchronized (this) {
+            processed = Math.max(processed, offset);
+            if (processed > submitted && !autoCommitScheduled) {
+                autoCommitScheduled = true;
+                autoCommitTimer.execute(this::flush);
+            }
+        }
+    }
+
+    /** Starts the auto-commit that is pending, if there is one. */
+    synchronized void flush() {
+        autoCommitScheduled = false;
+        if (processed > submitted) {
+            commitInBackground(processed);
+        }
+    }
+
+    /** Commits and waits. The outcome replaces that of earlier background commits. */
+    void commit(long offset) {
+        try {
+            await(submit(offset));
+        } catch (RuntimeException failure) {
+            throw reported(failure);
+        } finally {
+            unreported = null;
+        }
+    }
+
+    CompletableFuture<Void> commitInBackground(long offset) {
+        CompletableFuture<Void> commit = submit(offset);
+        // The caller gets a future of its own, so that cancelling it does not hide the outcome from this object.
+        CompletableFuture<Void> result = commit.newIncompleteFuture();
+        commit.whenComplete((done, failure) -> {
+            if (failure == null) {
+                Failure earlier = unreported;
+                if (earlier != null && earlier.offset() <= offset) {
+                    unreported = null;
+                }
+                result.complete(null);
+            } else {
+                Throwable cause = Futures.cause(failure);
+                unreported = new Failure(
+                        offset, cause instanceof RuntimeException known ? known : new IllegalStateException(cause));
+                result.completeExceptionally(cause);
+            }
+        });
+        return result;
+    }
+
+    private synchronized CompletableFuture<Void> submit(long offset) {
+        submitted = Math.max(submitted, offset);
+        return cursor.commit(offset);
+    }
+
+    /** Completes the pending commits and releases the cursor. Throws if a commit failed and was not reported. */
+    void close() {
+        flush();
+        try {
+            await(cursor.release());
+        } catch (StreamException.CursorFenced | StreamException.Deleted | StreamException.Closed notHeld) {
+            // There is nothing to release. A commit that was lost with the cursor is reported below.
+            throwUnreported();
+            return;
+        } catch (RuntimeException failure) {
+            if (!failure.equals(lastReported)) {
+                throw reported(failure);
+            }
+        }
+        throwUnreported();
+    }
+
+    /** Never throws the same instance twice in a row, because try-with-resources cannot suppress it by itself. */
+    private void throwUnreported() {
+        Failure failure = unreported;
+        if (failure != null) {
+            unreported = null;
+            if (failure.offset() > cursor.offset() && !failure.cause().equals(lastReported)) {
+                throw reported(failure.cause());
+            }
+        }
+    }
+
+    private RuntimeException reported(RuntimeException failure) {
+        lastReported = failure;
+        return failure;
+    }
+}

@@ -1,0 +1,172 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.seam.MetaStore;
+import io.daybook.namespace.Namespace;
+import io.daybook.sim.SimNode;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The cost of commits, and how the holder of a cursor learns that it has lost it. */
+class CursorCommitTest {
+    /** No heartbeat is due during a test, so only the watch can report a loss. */
+    private static final CursorOptions IDLE = CursorOptions.DEFAULT.withLease(Duration.ofHours(1));
+
+    private final StreamWorld world = new StreamWorld(11);
+    private int writes;
+    private final Namespace namespace = world.process("a", () -> writes++);
+    private final Namespace other = world.process("b");
+    private LogStream stream;
+    private StreamCursor cursor;
+
+    @BeforeEach
+    void acquire() {
+        stream = world.await(namespace.create("s"));
+        cursor = world.await(stream.openCursor("c", IDLE));
+        world.world.runFor(Duration.ofSeconds(2));
+        writes = 0;
+        world.metadataReads = 0;
+    }
+
+    @Test
+    void aWaitingCommitCostsOneWriteAndNoReadOrTimer() {
+        long started = world.world.now();
+        for (int offset = 1; offset <= 20; offset++) {
+            world.await(cursor.commit(offset));
+        }
+
+        assertThat(Duration.ofNanos(world.world.now() - started)).isLessThan(Duration.ofSeconds(1));
+        world.world.runFor(Duration.ofSeconds(5));
+        assertThat(writes).isEqualTo(20);
+        assertThat(world.metadataReads).isZero();
+    }
+
+    @Test
+    void commitsBehindAWriteInFlightShareTheNextWrite() {
+        List<CompletableFuture<Void>> commits =
+                LongStream.rangeClosed(1, 100).mapToObj(cursor::commit).toList();
+        commits.forEach(world::await);
+
+        assertThat(writes).isEqualTo(2);
+        assertThat(world.await(stream.cursors())).extracting(CursorInfo::offset).containsExactly(100L);
+    }
+
+    @Test
+    void aReleaseWritesPendingCommitsAndCanBeRepeated() {
+        cursor.commit(1);
+        cursor.commit(2);
+        CompletableFuture<Void> first = cursor.release();
+        world.await(cursor.release());
+
+        assertThat(first).isCompleted();
+        world.await(cursor.closed());
+        world.await(cursor.release());
+        assertThat(world.await(other.openCursor("s", "c", IDLE)).offset()).isEqualTo(2);
+        assertThatThrownBy(() -> world.await(cursor.commit(3))).isInstanceOf(StreamException.Closed.class);
+    }
+
+    @Test
+    void anIdleHolderLearnsOfATakeover() {
+        world.await(other.openCursor("s", "c", IDLE.withTakeOver(true)));
+
+        assertLost(StreamException.CursorFenced.class);
+    }
+
+    @Test
+    void anIdleHolderLearnsOfADeletion() {
+        world.await(other.deleteCursor("s", "c"));
+
+        assertLost(StreamException.Deleted.class);
+    }
+
+    @Test
+    void anIdleHolderLearnsOfADeletionByAnEarlierRelease() {
+        SimNode node = world.world.node("earlier");
+        String path = world.layout().cursors(stream.id()) + "/c";
+        world.await(node.metaStore().delete(path, MetaStore.ANY_VERSION, node.loop("tool")));
+
+        assertLost(StreamException.Deleted.class);
+    }
+
+    @Test
+    void changesOfOtherCursorsDoNotDisturbAHolder() {
+        world.await(other.openCursor("s", "d", IDLE));
+        world.await(other.openCursor("s", "d", IDLE.withTakeOver(true)));
+        world.await(cursor.commit(1));
+        world.await(other.deleteCursor("s", "d"));
+        world.await(cursor.commit(2));
+
+        assertThat(cursor.closed()).isNotDone();
+    }
+
+    @Test
+    void theStartPositionAppliesOnlyToANewCursor() {
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        for (int i = 0; i < 5; i++) {
+            world.await(writer.append(LogRecord.of("x")));
+        }
+        world.await(cursor.release());
+
+        assertThat(offsetOf("at-tail", StartPosition.tail())).isEqualTo(5);
+        assertThat(offsetOf("last-two", StartPosition.last(2))).isEqualTo(3);
+        assertThat(offsetOf("copy", StartPosition.cursor("last-two"))).isEqualTo(3);
+        assertThat(offsetOf("c", StartPosition.offset(99))).isZero();
+        assertThatThrownBy(() -> offsetOf("beyond", StartPosition.offset(99)))
+                .isInstanceOf(StreamException.OffsetBeyondTail.class);
+    }
+
+    @Test
+    void aCancelledAcquisitionStopsPolling() {
+        CompletableFuture<StreamCursor> waiting = other.openCursor("s", "c", IDLE);
+        world.world.runFor(Duration.ofSeconds(2));
+        waiting.cancel(false);
+        world.world.runFor(Duration.ofSeconds(2));
+        world.metadataReads = 0;
+        world.world.runFor(Duration.ofSeconds(10));
+
+        assertThat(world.metadataReads).isZero();
+    }
+
+    @Test
+    void aCursorCanBeResumedUntilAnotherConsumerAcquiresIt() {
+        LogStream elsewhere = world.await(other.open("s"));
+        StreamCursor resumed = world.await(elsewhere.resumeCursor("c", IDLE, cursor.leaseEpoch()));
+        assertLost(StreamException.CursorFenced.class);
+        world.await(resumed.release());
+        world.await(world.await(elsewhere.resumeCursor("c", IDLE, cursor.leaseEpoch()))
+                .release());
+
+        world.await(world.await(stream.openCursor("c", IDLE)).release());
+        assertThatThrownBy(() -> world.await(elsewhere.resumeCursor("c", IDLE, cursor.leaseEpoch())))
+                .isInstanceOf(StreamException.CursorFenced.class);
+        assertThatThrownBy(() -> world.await(elsewhere.resumeCursor("missing", IDLE, 1)))
+                .isInstanceOf(StreamException.Deleted.class);
+    }
+
+    private long offsetOf(String name, StartPosition start) {
+        return world.await(stream.openCursor(name, IDLE.withStart(start))).offset();
+    }
+
+    private void assertLost(Class<? extends StreamException> reason) {
+        CompletableFuture<Void> closed = cursor.closed();
+        world.world.runFor(Duration.ofSeconds(2));
+
+        assertThat(closed).isCompletedExceptionally();
+        assertThatThrownBy(() -> world.await(closed)).isInstanceOf(reason).hasMessageContaining("cursor 'c'");
+        assertThatThrownBy(() -> world.await(cursor.commit(1))).isInstanceOf(reason);
+    }
+}
