@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Failure.</b> After the first failed append no later one succeeds (LS2), except that one refused at once (WindowFull, TooLarge,
  * DuplicateEntry) leaves the handle as it was; {@link #ended()} tells why. A failed append carries its {@link LedgerException#outcome() outcome}.
+ * Later appends can succeed after a refused one, so check every future, or create the ledger with
+ * {@link LedgerOptions#withStopOnRefusal}.
  *
  * <p><b>Deferred sync.</b> With {@link LedgerOptions#deferredSync()} an append completes when an ack quorum has the entry in memory: it promises nothing,
  * and readers do not see it, until a {@link #force()} has confirmed it. What was accepted and not forced may be lost when bookies crash and this

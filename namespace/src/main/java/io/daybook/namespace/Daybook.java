@@ -140,7 +140,7 @@ public final class Daybook implements AutoCloseable {
     /** Opens a writer, with options that say what to do if the stream has another owner. */
     public LogWriter openWriter(String stream, WriterOptions options) {
         LogStream found = await(namespace.open(stream));
-        return new LogWriter(found, await(found.openWriter(options)));
+        return new LogWriter(found, await(found.openWriter(options)), options);
     }
 
     /** Opens a reader at the oldest record of a stream. */

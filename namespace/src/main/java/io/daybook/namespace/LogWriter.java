@@ -20,11 +20,13 @@ import java.util.Optional;
  */
 public final class LogWriter implements AutoCloseable {
     private final LogStream stream;
+    private final WriterOptions reopening;
     private StreamWriter current; // guarded by this
     private boolean closed; // guarded by this
 
-    LogWriter(LogStream stream, StreamWriter writer) {
+    LogWriter(LogStream stream, StreamWriter writer, WriterOptions options) {
         this.stream = stream;
+        this.reopening = WriterOptions.DEFAULT.withStopOnRefusal(options.stopOnRefusal());
         this.current = writer;
     }
 
@@ -74,7 +76,7 @@ public final class LogWriter implements AutoCloseable {
     /** A writer in the place of {@code failed}, which several threads may ask for at once. */
     private synchronized StreamWriter reopened(StreamWriter failed) {
         if (current == failed && !closed) {
-            current = await(stream.openWriter(WriterOptions.DEFAULT));
+            current = await(stream.openWriter(reopening));
         }
         return current;
     }

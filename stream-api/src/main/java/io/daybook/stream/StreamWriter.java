@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p><b>Limits.</b> Requests waiting to be sent are bounded in bytes; with the bound reached an append is refused with Throttled. Await
  * {@link #writable()} before handing in more, or let the request wait with {@link AppendOptions#mayWait()}.
+ * Later appends can succeed after a refused one, so check every future, or open the writer with
+ * {@link WriterOptions#withStopOnRefusal}.
  *
  * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
  * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.

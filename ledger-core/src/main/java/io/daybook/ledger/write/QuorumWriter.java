@@ -75,6 +75,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private final Promise<@Nullable LedgerException> ended;
     private final Promise<Void> rollAdvised;
 
+    private boolean stopOnRefusal; // set before the writer is published
+    private volatile @Nullable LedgerException stoppedBy; // the first refusal, with stopOnRefusal
     private volatile LedgerMetadata metadata;
     private volatile boolean full; // until there is room for a while again
     private volatile int refusedBytes; // of the append that was refused last
@@ -124,6 +126,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     public static LedgerWriter open(NewLedger made, LedgerOptions options, ClientLoop home) {
         QuorumWriter writer =
                 options.deferredSync() ? new DeferredSyncWriter(made, home) : new QuorumWriter(made, home);
+        writer.stopOnRefusal = options.stopOnRefusal();
         home.opened(writer);
         writer.members.check();
         return options.explicitIds() ? new ExplicitIdWriter(writer, home.config()) : writer;
@@ -184,7 +187,23 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                     "the payload for ledger %s was released before it was appended; an append takes it over"
                             .formatted(ledger));
         }
-        return bytes > home.entryLimit().payloadBytesMax() ? home.entryLimit().refusal(bytes, ledger) : null;
+        LedgerException first = stoppedBy;
+        if (first != null) {
+            return new LedgerException.HandleClosed(
+                    Outcome.NOT_APPLIED,
+                    "cannot append to ledger %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append in a new ledger"
+                            .formatted(ledger, first.getMessage()));
+        }
+        return bytes > home.entryLimit().payloadBytesMax()
+                ? noteRefusal(home.entryLimit().refusal(bytes, ledger))
+                : null;
+    }
+
+    private LedgerException noteRefusal(LedgerException refused) {
+        if (stopOnRefusal && stoppedBy == null) {
+            stoppedBy = refused;
+        }
+        return refused;
     }
 
     /** Notes that an append of {@code bytes} was refused since the window is full: {@link #writable} is false until there is room for it. Any thread. */
@@ -197,7 +216,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             home.metrics().unappended.count(refused);
             afterEvent(); // what was in flight may be gone already: then nobody else would tell that there is room
         });
-        return refused;
+        return noteRefusal(refused);
     }
 
     private void onHanded() {

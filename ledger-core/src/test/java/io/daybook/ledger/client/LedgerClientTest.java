@@ -317,6 +317,22 @@ final class LedgerClientTest {
     }
 
     @Test
+    void aWriterThatStopsOnRefusalLeavesNoHole() {
+        LedgerWriter writer = await(narrow().create(LedgerOptions.DEFAULT.withStopOnRefusal(true)));
+        List<CompletableFuture<Long>> appends = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            appends.add(writer.append(payload("x")));
+        }
+
+        assertThatThrownBy(() -> await(appends.get(4))).isInstanceOf(LedgerException.WindowFull.class);
+        assertThat(await(appends.get(3))).isEqualTo(3);
+        assertThatThrownBy(() -> await(writer.append(payload("later"))))
+                .isInstanceOf(LedgerException.HandleClosed.class)
+                .hasMessageContaining("an earlier append was refused");
+        assertThat(await(writer.close()).lastEntry()).isEqualTo(3);
+    }
+
+    @Test
     void takesALedgerOverFromALiveWriter() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 20);

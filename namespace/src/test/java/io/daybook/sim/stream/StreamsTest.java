@@ -317,6 +317,26 @@ class StreamsTest {
     }
 
     @Test
+    void aWriterThatStopsOnRefusalLeavesNoHole() {
+        world.config = world.config.withWriter(world.config.writer().withQueueSizeMax(DataSize.kibibytes(100)));
+        Namespace tight = world.process("b");
+        world.await(tight.create("s", StreamConfig.DEFAULT));
+        StreamWriter writer = world.await(tight.openWriter("s", WriterOptions.DEFAULT.withStopOnRefusal(true)));
+
+        CompletableFuture<AppendResult> first = writer.append(LogRecord.of(new byte[60_000]));
+        CompletableFuture<AppendResult> refused = writer.append(LogRecord.of(new byte[60_000]));
+        world.await(writer.flush());
+
+        assertThat(world.await(first).firstOffset()).isZero();
+        assertThatThrownBy(() -> world.await(refused)).isInstanceOf(StreamException.Throttled.class);
+        assertThatThrownBy(() -> world.await(writer.append(LogRecord.of("later"))))
+                .isInstanceOf(StreamException.Closed.class)
+                .hasMessageContaining("an earlier append was refused");
+        world.await(writer.close());
+        assertThat(world.readAll(tight, "s")).hasSize(1);
+    }
+
+    @Test
     void flushCompletesAfterEverythingBefore() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));

@@ -48,6 +48,7 @@ final class BatchingWriter implements StreamWriter {
     private final SegmentChain chain;
     private final RecordLimits limits;
     private final boolean ownTxids;
+    private final boolean stopOnRefusal;
     private final long firstOffset; // of this ownership
     private final int inflightMin;
     private final Promise<Void> ended; // given to nobody: a caller may complete or cancel what is given out
@@ -63,10 +64,12 @@ final class BatchingWriter implements StreamWriter {
 
     private final AtomicLong assignedOffset; // written by the loop
     private volatile @Nullable Function<Outcome, StreamException> leaving; // close or abort was called
+    private volatile @Nullable StreamException stoppedBy; // the first refusal, with stopOnRefusal
     private volatile @Nullable CompletableFuture<Void> told; // given out last by closed()
 
-    BatchingWriter(WriterEnvironment env, StreamMetadata record, TailState tail) {
+    BatchingWriter(WriterEnvironment env, StreamMetadata record, TailState tail, boolean stopOnRefusal) {
         this.env = env;
+        this.stopOnRefusal = stopOnRefusal;
         this.loop = env.loop();
         this.queue = new RequestQueue(loop, env.settings().queueSizeMax().bytes(), env.queueBudget(), this::drain);
         this.batches = new BatchQueue(env, tail.fence());
@@ -93,7 +96,7 @@ final class BatchingWriter implements StreamWriter {
         try {
             size = limits.size(record);
         } catch (StreamException refused) {
-            return CompletableFuture.failedFuture(refused);
+            return CompletableFuture.failedFuture(noteRefusal(refused));
         }
         return offer(new AppendRequest(record, null, AppendOptions.DEFAULT, size));
     }
@@ -103,14 +106,14 @@ final class BatchingWriter implements StreamWriter {
         Objects.requireNonNull(options, "an append needs options; AppendOptions.DEFAULT has no conditions");
         List<LogRecord> all = records instanceof EncodedRecords ? records : List.copyOf(records);
         if (all.isEmpty()) {
-            return CompletableFuture.failedFuture(
-                    new StreamException.Invalid("an append to stream %s has no records".formatted(env.name())));
+            return CompletableFuture.failedFuture(noteRefusal(
+                    new StreamException.Invalid("an append to stream %s has no records".formatted(env.name()))));
         }
         int size;
         try {
             size = limits.size(all, options);
         } catch (StreamException refused) {
-            return CompletableFuture.failedFuture(refused);
+            return CompletableFuture.failedFuture(noteRefusal(refused));
         }
         return offer(new AppendRequest(null, all, options, size));
     }
@@ -304,16 +307,31 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
+    private StreamException noteRefusal(StreamException refused) {
+        if (stopOnRefusal && stoppedBy == null) {
+            stoppedBy = refused;
+        }
+        return refused;
+    }
+
     private AppendRequest offer(AppendRequest request) {
+        StreamException first = stoppedBy;
+        if (first != null && request.count > 0) {
+            request.completeExceptionally(new StreamException.Closed(
+                    Outcome.NOT_APPLIED,
+                    "cannot append to stream %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append on a new writer"
+                            .formatted(env.name(), first.getMessage())));
+            return request;
+        }
         Function<Outcome, StreamException> why = leaving;
         if (why != null) {
             request.refusal = why.apply(Outcome.NOT_APPLIED);
         }
         try {
             if (!queue.offer(request)) {
-                request.completeExceptionally(new StreamException.Throttled(
-                        "an append to stream %s was refused: as much is waiting to be sent as may, %s in one writer and a quarter of the heap in all; await writable() before the next"
-                                .formatted(env.name(), env.settings().queueSizeMax())));
+                request.completeExceptionally(noteRefusal(new StreamException.Throttled(
+                        "an append to stream %s was refused: the queue is full (%s per writer, a quarter of the heap for all writers); wait for writable() before each append"
+                                .formatted(env.name(), env.settings().queueSizeMax()))));
             }
         } catch (RejectedExecutionException loopEnded) { // nobody else will look into the queue
             for (var left = queue.take(); left != null; left = left.next()) {

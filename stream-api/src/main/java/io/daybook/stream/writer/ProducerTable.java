@@ -17,21 +17,49 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * Which numbered appends the stream has, so that each is stored once. An append is <em>assigned</em> when it has its offsets, and <em>stored</em> when its batch is
- * committed; a later owner learns what was stored from a snapshot in the segment and the frames of the batches behind it. Belongs to the stream's loop.
+ * Deduplicates the numbered appends of a stream. An append is <em>assigned</em> when it has its offsets, and
+ * <em>stored</em> when its batch is committed. A later owner rebuilds the table from a snapshot in the segment and the
+ * producer frames of the batches after it.
+ *
+ * <p>Clients of a proxy use one anonymous producer per writer, and the table cannot tell those from named producers.
+ * A full table therefore evicts the producers with the fewest appends first. It never evicts a producer that has
+ * appended in the last five minutes, and may still retry, and rejects new producers instead.
+ *
+ * <p>Thread safety: all state belongs to the stream's loop.
  */
 final class ProducerTable {
-    private static final int PRODUCERS_MAX = 10_000;
-    private static final long FORGET_MILLIS = Duration.ofDays(7).toMillis(); // after that long without an append
-    private static final long SPARE_MILLIS = Duration.ofMinutes(5).toMillis(); // so long even if the table is full
-    private static final int RESULTS = 8; // of which the offsets are kept
+    private static final Logger LOG = LoggerFactory.getLogger(ProducerTable.class);
+
+    static final int PRODUCERS_MAX = 50_000;
+
+    /** This many of the most recent producers, and as many of the most active ones, are never evicted. */
+    static final int PROTECTED_PRODUCERS = 10_000;
+
+    /** Eviction sorts the table, so it frees space for many new producers. */
+    private static final int EVICTION_BATCH = 1_000;
+
+    private static final long EVICTION_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long EXPIRY_MILLIS = Duration.ofDays(7).toMillis();
+    private static final long RETRY_WINDOW_MILLIS = Duration.ofMinutes(5).toMillis();
+
+    /** The number of a producer's last appends whose offsets are kept. */
+    private static final int RESULTS = 8;
+
+    private static final Comparator<Producer> EVICTION_ORDER =
+            Comparator.comparingLong(Producer::activity).thenComparingLong(producer -> producer.usedMillis);
 
     private final Map<Long, Producer> producers = new LinkedHashMap<>();
     private final CheckedClock clock;
     private long latestId;
-    private @Nullable Producer latest; // one of the producers: most appends are by the same as the last
+    private @Nullable Producer latest; // caches the last lookup
+    private long evictionNanos;
+    private boolean evictionFailed;
+    private boolean warnedOfEviction;
 
     ProducerTable(CheckedClock clock) {
         this.clock = clock;
@@ -50,7 +78,7 @@ final class ProducerTable {
             this.records = records;
         }
 
-        boolean goesOnWith(long nextSequence, long nextOffset, int count) {
+        boolean continuesWith(long nextSequence, long nextOffset, int count) {
             return count == records && nextSequence == sequence + appends && nextOffset == offset + appends * records;
         }
     }
@@ -68,10 +96,19 @@ final class ProducerTable {
             this.before = before;
         }
 
+        /** The number of appends, up to a limit. A later epoch shows that the producer outlives its processes. */
+        long activity() {
+            return epoch > 0 ? RESULTS : Math.min(stored + 1, RESULTS);
+        }
+
+        boolean isIdleSince(long millis) {
+            return assigned == stored && usedMillis <= millis;
+        }
+
         void assign(long sequence, long offset, int count) {
             assigned = sequence;
             Run last = runs.peekLast();
-            if (last != null && last.goesOnWith(sequence, offset, count)) {
+            if (last != null && last.continuesWith(sequence, offset, count)) {
                 last.appends++;
                 return;
             }
@@ -103,20 +140,20 @@ final class ProducerTable {
 
     // ---- appends
 
-    /** Why an append with this number may not be taken, or null: it is the next one, or one of those that are known. */
+    /** Returns why an append must be rejected, or null if it is the next one of its producer or a duplicate. */
     @Nullable
     StreamException refusal(ProducerSequence number, String stream) {
         Producer known = find(number.producer());
         if (known == null) {
             if (number.sequence() > 0) {
                 return new StreamException.UnknownProducer(
-                        "stream %s knows no producer %d, whose append %d should follow others; find out what the stream has, and begin a new epoch at sequence 0"
+                        "stream %s does not know producer %d, which sent sequence %d: it is new, has expired or was evicted; check which of its records the stream has, and start a new epoch at sequence 0"
                                 .formatted(stream, number.producer(), number.sequence()));
             }
-            return producers.size() < PRODUCERS_MAX || forgetOne(clock.earliestMillis())
+            return producers.size() < PRODUCERS_MAX || evict(stream)
                     ? null
                     : new StreamException.LimitExceeded(
-                            "stream %s has %d producers that appended lately and takes no more"
+                            "cannot add a producer to stream %s: it has reached its limit of %d, and too few are idle; reuse writers and producer ids, or retry in five minutes"
                                     .formatted(stream, PRODUCERS_MAX));
         }
         if (number.epoch() < known.epoch) {
@@ -133,7 +170,7 @@ final class ProducerTable {
                                 .formatted(number.producer(), stream, number.sequence(), expected));
     }
 
-    /** Where an append that was taken before has gone, or null if it is new; only where {@link #refusal} has none. */
+    /** Returns the result of a duplicate, or null for a new append. Call it only if there is no {@link #refusal}. */
     @Nullable
     AppendResult known(ProducerSequence number) {
         Producer producer = find(number.producer());
@@ -201,7 +238,7 @@ final class ProducerTable {
     /** Treats a time from an unchecked clock as recent, because that clock may have been far behind. */
     private long plausible(long uncheckedMillis) {
         long now = clock.latestMillis();
-        return Math.max(now - SPARE_MILLIS, Math.min(now, uncheckedMillis));
+        return Math.max(now - RETRY_WINDOW_MILLIS, Math.min(now, uncheckedMillis));
     }
 
     private static long last(BatchHeader header, ProducerFrame frame) {
@@ -233,7 +270,8 @@ final class ProducerTable {
     }
 
     /**
-     * The table as it is behind what is stored and {@code sent}, which will be stored before the snapshot. Producers that were idle for too long are forgotten.
+     * Returns the table as it will be when {@code sent} has been stored, and removes expired producers. To fit into one
+     * entry, the snapshot has the offsets of only the most recent producers' appends.
      */
     List<ProducerEntry> snapshot(Iterable<BatchHeader> sent) {
         if (producers.isEmpty()) {
@@ -249,6 +287,8 @@ final class ProducerTable {
                         new ProducerSequence(frame.producerId(), frame.producerEpoch(), last(header, frame)));
             }
         }
+        long recentSinceMillis = recentSinceMillis();
+        int withOffsets = 0;
         List<ProducerEntry> entries = new ArrayList<>(producers.size());
         for (Iterator<Map.Entry<Long, Producer>> all = producers.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Long, Producer> each = all.next();
@@ -256,7 +296,7 @@ final class ProducerTable {
             ProducerSequence last = ahead.get(each.getKey());
             if (last == null
                     && producer.assigned == producer.stored
-                    && nowMillis - producer.usedMillis > FORGET_MILLIS) {
+                    && nowMillis - producer.usedMillis > EXPIRY_MILLIS) {
                 all.remove();
                 continue;
             }
@@ -265,24 +305,24 @@ final class ProducerTable {
                 producer = producer.before; // nothing of the later incarnation comes before the snapshot
             }
             if (producer != null) {
-                entries.add(
-                        last == null
-                                ? entry(each.getKey(), producer, producer.stored, producer.usedMillis)
-                                : entry(each.getKey(), producer, last.sequence(), clock.latestMillis()));
+                long usedMillis = last == null ? producer.usedMillis : clock.latestMillis();
+                long sequence = last == null ? producer.stored : last.sequence();
+                boolean recent = usedMillis >= recentSinceMillis && withOffsets++ < PROTECTED_PRODUCERS;
+                entries.add(entry(each.getKey(), producer, sequence, usedMillis, recent ? RESULTS : 0));
             }
         }
         entries.sort(Comparator.comparingLong(ProducerEntry::getId));
         return entries;
     }
 
-    private static ProducerEntry entry(long id, Producer producer, long last, long usedMillis) {
+    private static ProducerEntry entry(long id, Producer producer, long last, long usedMillis, int results) {
         ProducerEntry.Builder entry = ProducerEntry.newBuilder()
                 .setId(id)
                 .setEpoch(producer.epoch)
                 .setCommittedSequence(last)
                 .setLastUsedMs(usedMillis)
                 .setChecked(true);
-        for (long sequence = Math.max(0, last - RESULTS + 1); sequence <= last; sequence++) {
+        for (long sequence = Math.max(0, last - results + 1); sequence <= last; sequence++) {
             AppendResult result = producer.result(sequence);
             if (result != null) {
                 entry.addRecent(ProducerResult.newBuilder()
@@ -294,14 +334,48 @@ final class ProducerTable {
         return entry.build();
     }
 
-    /** Makes room for another producer at the cost of the one that was idle longest, if that was long enough. */
-    private boolean forgetOne(long nowMillis) {
+    /** Returns the last use of the oldest of the most recent producers. */
+    private long recentSinceMillis() {
+        if (producers.size() <= PROTECTED_PRODUCERS) {
+            return Long.MIN_VALUE;
+        }
+        long[] used = producers.values().stream()
+                .mapToLong(producer -> producer.usedMillis)
+                .sorted()
+                .toArray();
+        return used[used.length - PROTECTED_PRODUCERS];
+    }
+
+    /** Evicts idle producers from a full table, and returns whether there is free space now. */
+    private boolean evict(String stream) {
+        if (evictionFailed && clock.nanos() - evictionNanos < EVICTION_BACKOFF_NANOS) {
+            return false;
+        }
         latest = null;
-        return producers.entrySet().stream()
-                .filter(each -> each.getValue().assigned == each.getValue().stored)
-                .min(Comparator.comparingLong(each -> each.getValue().usedMillis))
-                .filter(idle -> nowMillis - idle.getValue().usedMillis >= SPARE_MILLIS)
-                .map(idle -> producers.remove(idle.getKey()) != null)
-                .orElse(false);
+        long nowMillis = clock.earliestMillis();
+        long idleBeforeMillis = Math.min(nowMillis - RETRY_WINDOW_MILLIS, recentSinceMillis());
+        int before = producers.size();
+        producers.values().removeIf(producer -> producer.isIdleSince(nowMillis - EXPIRY_MILLIS));
+        if (producers.size() >= PRODUCERS_MAX) {
+            producers.entrySet().stream()
+                    .sorted(Map.Entry.comparingByValue(EVICTION_ORDER))
+                    .limit(producers.size() - PROTECTED_PRODUCERS)
+                    .filter(each -> each.getValue().isIdleSince(idleBeforeMillis))
+                    .limit(producers.size() - PRODUCERS_MAX + EVICTION_BATCH)
+                    .map(Map.Entry::getKey)
+                    .toList()
+                    .forEach(producers::remove);
+            LOG.atLevel(warnedOfEviction ? Level.DEBUG : Level.WARN)
+                    .log(
+                            "stream {} has reached its limit of {} producers and evicted {} idle ones, whose earlier "
+                                    + "appends are no longer deduplicated; reuse writers and producer ids",
+                            stream,
+                            PRODUCERS_MAX,
+                            before - producers.size());
+            warnedOfEviction = true;
+        }
+        evictionNanos = clock.nanos();
+        evictionFailed = producers.size() >= PRODUCERS_MAX;
+        return !evictionFailed;
     }
 }
