@@ -3,6 +3,9 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
@@ -13,44 +16,173 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads by itself until it has come to what {@link SharedTail} keeps, then from there, and by itself again when it has fallen behind. One {@code next} at a time. Safe from any thread; what is not the
- * interface's belongs to the loop.
+ * A reader for a client that follows a stream. It takes records from the stream's {@link SharedTail}, and uses a
+ * private reader only while it is behind the records that the tail keeps.
+ *
+ * <p>The private reader is charged to the budget for readers, and records are delivered only once the memory for their
+ * response is reserved. A read waits for both as it waits for records, and is empty if its time runs out. A follower
+ * that waits at the tail holds neither.
+ *
+ * <p>Thread safety: the methods of {@link StreamReader} are safe from any thread, with one {@code next} at a time. All
+ * other state belongs to the loop.
  */
 final class Follower implements StreamReader {
-    private static final long OPENING_NANOS_MAX = 100_000_000;
-    private static final long REST_NANOS = 1_000_000_000;
+    private static final long TAIL_OPEN_TIMEOUT_NANOS = 100_000_000;
+    private static final long IDLE_TIMEOUT_NANOS = 1_000_000_000;
+    private static final long PRIVATE_WAIT_NANOS = 1_000_000_000;
+    private static final long TIME_SLICE_NANOS = 200_000_000;
+    private static final Duration WAIT_MAX = Duration.ofDays(1);
 
     private final SharedTails tails;
     private final LogStream stream;
     private final ReaderOptions options;
+    private final Reservation readerMemory;
+    private final @Nullable ResponseMemory responseMemory;
     private final Loop loop;
-    private @Nullable StreamReader own;
-    private boolean reading; // by itself
-    private boolean watched; // for rest
-    private long readNanos; // when it last read by itself
+
+    private @Nullable StreamReader privateReader;
+    // What the private reader has returned, while there is no memory for the response.
+    private @Nullable Records undelivered;
+    // Whether a read is using the private reader or its undelivered records.
+    private boolean busy;
+    private boolean idleCheckScheduled;
+    private long openedNanos;
+    private long usedNanos;
+
     private SharedTails.@Nullable Followed joined;
-    private boolean closed;
+    private @Nullable Read current;
+    private @Nullable TailWait tailWait;
+    private @Nullable StreamException closedBy;
     private volatile long offset;
     private volatile long knownTail;
 
-    Follower(SharedTails tails, LogStream stream, StreamReader own, ReaderOptions options, Loop loop) {
+    private record Read(int maxRecords, long maxBytes, long deadlineNanos, Promise<Records> result) {}
+
+    /**
+     * @param privateReader positioned at {@code offset} and covered by {@code readerMemory}, or null
+     * @param responseMemory null if the records are not sent to a client
+     */
+    Follower(
+            SharedTails tails,
+            LogStream stream,
+            long offset,
+            ReaderOptions options,
+            @Nullable StreamReader privateReader,
+            Reservation readerMemory,
+            @Nullable ResponseMemory responseMemory,
+            Loop loop) {
         this.tails = tails;
         this.stream = stream;
-        this.own = own;
+        this.offset = offset;
         this.options = options;
+        this.privateReader = privateReader;
+        this.readerMemory = readerMemory;
+        this.responseMemory = responseMemory;
         this.loop = loop;
-        this.offset = own.offset();
         loop.execute(() -> {
-            if (!closed) {
-                share();
-                restLater();
+            if (closedBy == null) {
+                openedNanos = loop.clock().nanos();
+                tails.opened(this);
+                switchToSharedTail();
+                closeReaderWhenIdle();
             }
         });
     }
+
+    @Override
+    public CompletableFuture<Records> next(int maxRecords, long maxBytes, Duration maxWait) {
+        Promise<Records> result = loop.promise();
+        loop.execute(() -> {
+            long wait = (maxWait.compareTo(WAIT_MAX) > 0 ? WAIT_MAX : maxWait).toNanos();
+            long bytes = responseMemory == null ? maxBytes : responseMemory.readSize(maxBytes);
+            Read read = new Read(maxRecords, bytes, loop.clock().nanos() + wait, result);
+            current = read;
+            serve(read, true);
+        });
+        return result;
+    }
+
+    /** @param awaitOpening whether to wait briefly for a shared tail that is being opened */
+    private void serve(Read read, boolean awaitOpening) {
+        Throwable failure = closedBy != null ? closedBy : followed().failure();
+        if (failure != null) {
+            fail(read, failure);
+            return;
+        }
+        SharedTail tail = sharedTail();
+        StreamReader reader = privateReader;
+        if (reader != null && undelivered != null) {
+            deliver(read, undelivered, reader.offset());
+        } else if (awaitOpening && tail.opening()) {
+            new TailWait(tail, read, () -> serve(read, false))
+                    .start(Math.min(remainingNanos(read), TAIL_OPEN_TIMEOUT_NANOS));
+        } else if (tail.has(offset)) {
+            switchToSharedTail();
+            readShared(tail, read);
+        } else if (reader != null) {
+            readPrivately(reader, read);
+        } else {
+            openReader(read);
+        }
+    }
+
+    /** Completes {@code read} with {@code records}, which end before {@code end}, or waits for memory. */
+    private void deliver(Read read, Records records, long end) {
+        if (responseMemory != null) {
+            long bytes = responseMemory.bytes(records);
+            if (!responseMemory.reservation().tryResize(bytes)) {
+                awaitResponseMemory(read, responseMemory.reservation(), bytes);
+                return;
+            }
+        }
+        undelivered = null;
+        offset = end;
+        if (closedBy == null && followed().failure() == null) {
+            knownTail = Math.max(offset, sharedTail().end());
+        }
+        if (readerMemory.budget().waiting() > 0 && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS) {
+            closeReader();
+        }
+        tails.delivered(records);
+        complete(read, records);
+    }
+
+    private void awaitResponseMemory(Read read, Reservation reservation, long bytes) {
+        busy = undelivered != null;
+        Futures.whenDone(
+                reservation.reserve(bytes, Duration.ofNanos(remainingNanos(read)), loop),
+                loop,
+                (granted, failure) -> loop.run(() -> {
+                    busy = false;
+                    closeReaderWhenIdle();
+                    if (Boolean.TRUE.equals(granted)) {
+                        serve(read, false);
+                    } else {
+                        complete(read, Records.NONE);
+                    }
+                }));
+    }
+
+    private void complete(Read read, Records records) {
+        current = null;
+        read.result().complete(records);
+    }
+
+    private void fail(Read read, @Nullable Throwable failure) {
+        current = null;
+        read.result().completeExceptionally(Objects.requireNonNull(failure));
+    }
+
+    private long remainingNanos(Read read) {
+        return Math.max(0, read.deadlineNanos() - loop.clock().nanos());
+    }
+
+    // ---- the shared tail
 
     private SharedTails.Followed followed() {
         SharedTails.Followed followed = joined;
@@ -65,175 +197,160 @@ final class Follower implements StreamReader {
         return tails.tail(followed(), stream, options.stored());
     }
 
-    /** Gives up reading by itself as soon as the tail has what comes next, be it asked for or not: an open reader reads ahead. */
-    private void share() {
-        if (closed || followed().failure() != null) {
+    /** Closes the private reader as soon as the tail has the next offset, because an open reader prefetches. */
+    private void switchToSharedTail() {
+        if (closedBy != null || followed().failure() != null) {
             return;
         }
         SharedTail tail = sharedTail();
         if (tail.opening()) {
-            tail.await(this::share);
-        } else if (own != null && !reading && tail.has(offset)) {
-            own.close();
-            own = null;
+            tail.await(this::switchToSharedTail);
+        } else if (privateReader != null && !busy && tail.has(offset)) {
+            closeReader();
         }
     }
 
-    /** Closes its own reader when nobody has asked for more for a while: what that has read ahead would lie in memory for as long as a caller likes. */
-    private void restLater() {
-        readNanos = loop.clock().nanos();
-        if (!watched && own != null) {
-            watched = true;
-            loop.schedule(REST_NANOS, this::rest);
-        }
-    }
-
-    private void rest() {
-        long left = readNanos + REST_NANOS - loop.clock().nanos();
-        StreamReader reader = own;
-        if (reader == null || closed) {
-            watched = false;
-        } else if (reading || left > 0) {
-            loop.schedule(reading ? REST_NANOS : left, this::rest);
-        } else {
-            watched = false;
-            own = null;
-            reader.close();
-        }
-    }
-
-    /** What a caller waits for. */
-    private record StreamTask(int maxRecords, long maxBytes, long untilNanos, Promise<Records> answer) {}
-
-    @Override
-    public CompletableFuture<Records> next(int maxRecords, long maxBytes, Duration maxWait) {
-        Promise<Records> answer = loop.promise();
-        loop.execute(() -> {
-            long wait = maxWait.compareTo(Duration.ofDays(1)) > 0
-                    ? Duration.ofDays(1).toNanos()
-                    : maxWait.toNanos();
-            serve(new StreamTask(maxRecords, maxBytes, loop.clock().nanos() + wait, answer), true);
-        });
-        return answer;
-    }
-
-    /** @param patient whether to wait for a tail that is being opened */
-    private void serve(StreamTask request, boolean patient) {
-        if (closed) {
-            request.answer()
-                    .completeExceptionally(new StreamException.Closed(
-                            Outcome.NOT_APPLIED, "the reader of stream %s was closed".formatted(stream.name())));
-            return;
-        }
-        Throwable invalid = followed().failure();
-        if (invalid != null) {
-            request.answer().completeExceptionally(invalid);
-            return;
-        }
-        SharedTail tail = sharedTail();
-        StreamReader reader = own;
-        if (patient && tail.opening()) {
-            new Waiting(tail, request, () -> serve(request, false)).begin(Math.min(left(request), OPENING_NANOS_MAX));
-        } else if (tail.has(offset)) {
-            share();
-            ride(tail, request);
-        } else if (reader != null) {
-            readOwn(reader, request);
-        } else {
-            Futures.whenDone(
-                    stream.openReader(StartPosition.offset(offset), options),
-                    loop,
-                    (opened, failure) -> loop.run(() -> {
-                        own = opened;
-                        if (opened == null) {
-                            request.answer().completeExceptionally(failure);
-                        } else if (closed || followed().failure() != null) {
-                            opened.close();
-                            serve(request, false);
-                        } else {
-                            readOwn(opened, request);
-                        }
-                    }));
-        }
-    }
-
-    private void readOwn(StreamReader reader, StreamTask request) {
-        reading = true;
-        Futures.whenDone(
-                reader.next(request.maxRecords(), request.maxBytes(), Duration.ofNanos(left(request))),
-                loop,
-                (records, failure) -> loop.run(() -> {
-                    reading = false;
-                    offset = reader.offset();
-                    lookAtTail();
-                    restLater();
-                    if (records == null) {
-                        request.answer().completeExceptionally(failure);
-                    } else {
-                        tails.delivered(records);
-                        request.answer().complete(records);
-                    }
-                }));
-    }
-
-    private void lookAtTail() {
-        if (!closed && followed().failure() == null) {
-            knownTail = Math.max(offset, sharedTail().end());
-        }
-    }
-
-    /** Where the stream ends, as far as is known here. Any thread. */
-    long tail() {
-        return Math.max(offset, knownTail);
-    }
-
-    private long left(StreamTask request) {
-        return Math.max(0, request.untilNanos() - loop.clock().nanos());
-    }
-
-    private void ride(SharedTail tail, StreamTask request) {
-        Records records = tail.take(offset, request.maxRecords(), request.maxBytes());
+    private void readShared(SharedTail tail, Read read) {
+        Records records = tail.take(offset, read.maxRecords(), read.maxBytes());
         if (records != null) {
-            offset = records.endOffset(offset);
-            lookAtTail();
-            tails.delivered(records);
-            request.answer().complete(records);
-        } else if (left(request) == 0) {
-            request.answer().complete(Records.NONE);
+            deliver(read, records, records.endOffset(offset));
+        } else if (remainingNanos(read) == 0) {
+            complete(read, Records.NONE);
         } else {
-            new Waiting(tail, request, () -> request.answer().complete(Records.NONE)).begin(left(request));
+            new TailWait(tail, read, () -> complete(read, Records.NONE)).start(remainingNanos(read));
         }
     }
 
-    /** For the next records of a tail, or its end. */
-    private final class Waiting implements Runnable {
+    /** Serves a read again when the shared tail changes. */
+    private final class TailWait implements Runnable {
         private final SharedTail tail;
-        private final StreamTask request;
-        private final Runnable otherwise;
+        private final Read read;
+        private final Runnable onTimeout;
         private Loop.@Nullable Timer timer;
 
-        /** @param otherwise what to do when the time is up */
-        Waiting(SharedTail tail, StreamTask request, Runnable otherwise) {
+        TailWait(SharedTail tail, Read read, Runnable onTimeout) {
             this.tail = tail;
-            this.request = request;
-            this.otherwise = otherwise;
+            this.read = read;
+            this.onTimeout = onTimeout;
         }
 
-        void begin(long nanos) {
-            timer = loop.schedule(nanos, () -> {
-                tail.forget(this);
-                otherwise.run();
+        void start(long timeoutNanos) {
+            tailWait = this;
+            timer = loop.schedule(timeoutNanos, () -> {
+                cancel();
+                onTimeout.run();
             });
             tail.await(this);
         }
 
-        @Override
-        public void run() {
+        void cancel() {
+            tailWait = null;
+            tail.forget(this);
             if (timer != null) {
                 timer.cancel();
             }
-            serve(request, false);
         }
+
+        @Override
+        public void run() {
+            cancel();
+            serve(read, false);
+        }
+    }
+
+    // ---- the private reader
+
+    private void openReader(Read read) {
+        if (responseMemory != null) {
+            // It may have been granted for records that the shared tail has dropped since.
+            responseMemory.reservation().release();
+        }
+        Futures.whenDone(
+                readerMemory.reserve(ProxyMemory.READER_BYTES, Duration.ofNanos(remainingNanos(read)), loop),
+                loop,
+                (granted, failure) -> loop.run(() -> {
+                    if (Boolean.TRUE.equals(granted) && closedBy == null) {
+                        Futures.whenDone(
+                                stream.openReader(StartPosition.offset(offset), options),
+                                loop,
+                                (opened, openFailure) -> loop.run(() -> onOpened(read, opened, openFailure)));
+                    } else {
+                        complete(read, Records.NONE);
+                    }
+                }));
+    }
+
+    private void onOpened(Read read, @Nullable StreamReader opened, @Nullable Throwable failure) {
+        privateReader = opened;
+        openedNanos = loop.clock().nanos();
+        if (opened == null) {
+            readerMemory.release();
+            fail(read, failure);
+        } else if (closedBy != null || followed().failure() != null) {
+            closeReader();
+            serve(read, false);
+        } else {
+            readPrivately(opened, read);
+        }
+    }
+
+    /** A long wait is split, so that a follower that has caught up switches to the shared tail in between. */
+    private void readPrivately(StreamReader reader, Read read) {
+        busy = true;
+        Duration wait = Duration.ofNanos(Math.min(remainingNanos(read), PRIVATE_WAIT_NANOS));
+        Futures.whenDone(
+                reader.next(read.maxRecords(), read.maxBytes(), wait),
+                loop,
+                (records, failure) -> loop.run(() -> {
+                    busy = false;
+                    closeReaderWhenIdle();
+                    if (records == null) {
+                        fail(read, failure);
+                    } else if (closedBy != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
+                        serve(read, false);
+                    } else {
+                        undelivered = records.equals(Records.NONE) ? null : records;
+                        deliver(read, records, reader.offset());
+                    }
+                }));
+    }
+
+    /** A client that stops reading must not keep prefetched records in memory. */
+    private void closeReaderWhenIdle() {
+        usedNanos = loop.clock().nanos();
+        if (!idleCheckScheduled && privateReader != null) {
+            idleCheckScheduled = true;
+            loop.schedule(IDLE_TIMEOUT_NANOS, this::checkIdle);
+        }
+    }
+
+    private void checkIdle() {
+        long left = usedNanos + IDLE_TIMEOUT_NANOS - loop.clock().nanos();
+        if (privateReader == null) {
+            idleCheckScheduled = false;
+        } else if (busy || left > 0) {
+            loop.schedule(busy ? IDLE_TIMEOUT_NANOS : left, this::checkIdle);
+        } else {
+            idleCheckScheduled = false;
+            closeReader();
+        }
+    }
+
+    private void closeReader() {
+        StreamReader reader = privateReader;
+        privateReader = null;
+        undelivered = null;
+        if (reader != null) {
+            reader.close();
+            readerMemory.release();
+        }
+    }
+
+    // ---- position and life cycle
+
+    /** Returns the end of the stream as far as it is known here. Safe from any thread. */
+    long tail() {
+        return Math.max(offset, knownTail);
     }
 
     @Override
@@ -253,17 +370,27 @@ final class Follower implements StreamReader {
 
     @Override
     public void close() {
-        loop.run(() -> {
-            if (closed) {
-                return;
-            }
-            closed = true;
-            if (own != null) {
-                own.close();
-            }
-            if (joined != null) {
-                tails.leave(joined);
-            }
-        });
+        loop.run(() -> close(new StreamException.Closed(
+                Outcome.NOT_APPLIED, "the reader of stream %s was closed".formatted(stream.name()))));
+    }
+
+    /** Frees everything, and fails the current read and later ones with {@code reason}. Only from the loop. */
+    void close(StreamException reason) {
+        if (closedBy != null) {
+            return;
+        }
+        closedBy = reason;
+        if (tailWait != null) {
+            tailWait.cancel();
+        }
+        if (current != null) {
+            fail(current, reason);
+        }
+        closeReader();
+        readerMemory.close();
+        tails.closed(this);
+        if (joined != null) {
+            tails.leave(joined);
+        }
     }
 }

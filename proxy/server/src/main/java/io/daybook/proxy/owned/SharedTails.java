@@ -1,40 +1,69 @@
 package io.daybook.proxy.owned;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Lets many follow a stream for the price of one. {@link #open} may be called by any thread; the rest belongs to the loop. */
-public final class SharedTails {
+/**
+ * Opens readers for clients that follow streams. The followers of a stream share one read of its newest records.
+ *
+ * <p>Thread safety: public methods are safe from any thread. All other state belongs to the loop.
+ */
+public final class SharedTails implements AutoCloseable {
+    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(30);
+
     private final Namespace namespace;
     private final Loop loop;
     private final OwnedMetrics metrics;
+    private final ProxyMemory memory;
     private final long keptBytesMax;
-    private final TreeMap<String, Followed> streams = new TreeMap<>(); // by key
-    private long keptBytes; // of all of them
+    private final TreeMap<String, Followed> streams = new TreeMap<>();
+    private final Set<Follower> followers = new LinkedHashSet<>();
+    private long keptBytes;
+    private boolean closed;
 
+    /** Uses as much memory as the JVM can afford. */
     public SharedTails(Namespace namespace, Loop loop) {
-        this(namespace, loop, DataSize.bytes(Runtime.getRuntime().maxMemory() / 8));
+        this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
     }
 
-    /** @param keptMax what it keeps of all streams together */
+    /** @param keptMax the limit for the shared records of all streams together */
     public SharedTails(Namespace namespace, Loop loop, DataSize keptMax) {
-        this.keptBytesMax = keptMax.bytes();
+        this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), keptMax);
+    }
+
+    public SharedTails(Namespace namespace, Loop loop, ProxyMemory memory) {
+        this(namespace, loop, memory, memory.sharedTails());
+    }
+
+    private SharedTails(Namespace namespace, Loop loop, ProxyMemory memory, DataSize keptMax) {
         this.namespace = namespace;
         this.loop = loop;
+        this.memory = memory;
+        this.keptBytesMax = keptMax.bytes();
         this.metrics = new OwnedMetrics(namespace.metrics());
     }
 
-    /** A stream with followers; the tail is null while none could be had. */
+    /** A stream with followers. Its tail is null until one is needed, and after it has ended. */
     final class Followed implements SharedTail.EndListener {
         private final String key;
         private @Nullable SharedTail tail;
@@ -64,28 +93,87 @@ public final class SharedTails {
         }
     }
 
-    /** Reads as {@link Namespace#openReader} does, for somebody who means to follow the stream. */
+    /** Returns the budgets that reads are charged to. */
+    public ProxyMemory memory() {
+        return memory;
+    }
+
+    /** Resolves the name of a stream and opens a follower whose records are not charged to a response. */
     public CompletableFuture<StreamReader> open(String stream, StartPosition start, ReaderOptions options) {
         return namespace.open(stream).thenCompose(found -> open(found, start, options));
     }
 
-    /** Opens a reader of a stream that has been resolved already. */
+    /** Opens a follower whose records are not charged to a response. */
     public CompletableFuture<StreamReader> open(LogStream stream, StartPosition start, ReaderOptions options) {
-        return NewestRecords.openReader(stream, start, options, loop)
-                .thenApply(own -> new Follower(this, stream, own, options, loop));
+        return open(stream, start, options, null);
     }
 
-    /** Counts what somebody gets to read. Any thread. */
+    /**
+     * Opens a follower. Fails with Throttled if there is no memory for its reader within 30 s.
+     *
+     * @param response reserved by each read for the records that it returns; the caller releases it before the next one
+     */
+    public CompletableFuture<StreamReader> open(
+            LogStream stream, StartPosition start, ReaderOptions options, @Nullable ResponseMemory response) {
+        Reservation readerMemory = memory.readers().newReservation();
+        CompletableFuture<StreamReader> opened = readerMemory
+                .reserve(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
+                .thenCompose(granted -> granted
+                        ? NewestRecords.openReader(stream, start, options, loop)
+                        : CompletableFuture.failedFuture(readerMemory.rejection()))
+                .<StreamReader>thenApply(reader ->
+                        new Follower(this, stream, reader.offset(), options, reader, readerMemory, response, loop))
+                .whenComplete((follower, failure) -> {
+                    if (failure != null) {
+                        readerMemory.close();
+                    }
+                });
+        return Futures.own(opened, StreamReader::close);
+    }
+
+    /** Returns a follower at an offset that is known to be valid. It opens no reader unless it is behind. */
+    StreamReader follow(LogStream stream, long offset, ReaderOptions options, @Nullable ResponseMemory response) {
+        return new Follower(
+                this, stream, offset, options, null, memory.readers().newReservation(), response, loop);
+    }
+
+    /** Ends all followers, also those opened later, with Unavailable, so that their clients reconnect. */
+    @Override
+    public void close() {
+        loop.run(() -> {
+            closed = true;
+            List.copyOf(followers).forEach(follower -> follower.close(stopping()));
+        });
+    }
+
+    private static StreamException stopping() {
+        return new StreamException.Unavailable(
+                Outcome.NOT_APPLIED, "this proxy is stopping; reconnect to continue reading", null);
+    }
+
+    void opened(Follower follower) {
+        if (closed) {
+            follower.close(stopping());
+        } else {
+            followers.add(follower);
+        }
+    }
+
+    void closed(Follower follower) {
+        followers.remove(follower);
+    }
+
+    /** Counts records that a client receives. Safe from any thread. */
     void delivered(Records records) {
         loop.run(() -> metrics.delivered(records));
     }
 
-    /** Where the stream ends, as far as {@code reader} has heard, which {@link #open} gave. */
+    /** Returns the end of the stream as far as a reader from {@link #open} knows it. */
     public static long tail(StreamReader reader) {
         return reader instanceof Follower follower ? follower.tail() : reader.offset();
     }
 
-    /** Batches are kept apart from records, so that nobody decodes what nobody wants decoded. */
+    /** Stored batches have a tail of their own, so that they are decoded only if a follower wants records. */
     private static String key(StreamId id, boolean stored) {
         return stored ? id + " stored" : id.toString();
     }
@@ -109,7 +197,7 @@ public final class SharedTails {
         }
     }
 
-    /** The newest records of a stream that somebody has joined. */
+    /** Returns the shared tail of a followed stream, and opens it if necessary. */
     SharedTail tail(Followed followed, LogStream stream, boolean stored) {
         SharedTail known = followed.tail;
         if (known != null) {
@@ -121,7 +209,7 @@ public final class SharedTails {
         return made;
     }
 
-    /** Beyond the limit those that keep most let their oldest records go, and some more, so that this is not needed again at once. */
+    /** Above the limit, shrinks the largest tails to a total somewhat below it, so that this is rarely needed. */
     private void kept(long more) {
         keptBytes += more;
         if (keptBytes <= keptBytesMax) {

@@ -1,0 +1,292 @@
+package io.daybook.proxy.memory;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.time.Clock;
+import io.daybook.base.time.Deadline;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A number of bytes that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
+ *
+ * <p>Waiting reservations are served in arrival order. A reservation above half of the capacity is granted once that
+ * half is free, so that a record of any size can be served; the budget is then overdrawn until it is released.
+ *
+ * <p>Memory is <i>scarce</i> while more than half is in use. A request for memory then evicts the holders whose client
+ * has made no progress for {@link #STALL_TIMEOUT}. At other times a client may pause for as long as it likes.
+ *
+ * <p>Thread safety: safe from any thread. The state is locked because each connection's thread reserves directly.
+ * Callbacks run outside the lock.
+ */
+public final class MemoryBudget {
+    /** How long a client may hold scarce memory without sending or receiving anything. */
+    public static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final long STALL_CHECK_NANOS = 1_000_000_000;
+
+    private final String name;
+    private final long capacity;
+    private final Clock clock;
+    private final AtomicLong rejections = new AtomicLong();
+    private final AtomicLong evictions = new AtomicLong();
+
+    private final Map<Reservation, Waiter> waiters = new LinkedHashMap<>();
+    // Ordered by the time of the last progress.
+    private final Map<Reservation, Transfer> transfers = new LinkedHashMap<>();
+    private long used;
+
+    private record Waiter(long bytes, Promise<Boolean> granted) {}
+
+    private record Transfer(long progressNanos, Runnable evict) {}
+
+    /** @param name what the memory is for, as used in metrics and messages */
+    public MemoryBudget(String name, long capacity, Clock clock) {
+        this.name = name;
+        this.capacity = capacity;
+        this.clock = clock;
+    }
+
+    /** Returns an empty reservation, which the caller must close. */
+    public Reservation newReservation() {
+        return new Reservation();
+    }
+
+    public long capacity() {
+        return capacity;
+    }
+
+    public synchronized long used() {
+        return used;
+    }
+
+    /** Returns whether more than half of the capacity is in use. */
+    public synchronized boolean isScarce() {
+        return used > capacity / 2;
+    }
+
+    /** Returns the number of reservations that wait for memory. */
+    public synchronized int waiting() {
+        return waiters.size();
+    }
+
+    void register(Metrics metrics) {
+        metrics.gauge("daybook.proxy.memory.limit.bytes", this::capacity, "budget", name);
+        metrics.gauge("daybook.proxy.memory.used.bytes", this::used, "budget", name);
+        metrics.gauge("daybook.proxy.memory.waiting", this::waiting, "budget", name);
+        metrics.counter("daybook.proxy.memory.rejections", rejections::get, "budget", name);
+        metrics.counter("daybook.proxy.memory.evictions", evictions::get, "budget", name);
+    }
+
+    /** Requires the lock. */
+    private boolean fits(Reservation reservation, long bytes) {
+        return used - reservation.held + Math.min(bytes, capacity / 2) <= capacity;
+    }
+
+    private void grantWaiters() {
+        List<Waiter> granted;
+        synchronized (this) {
+            if (waiters.isEmpty()) {
+                return;
+            }
+            granted = new ArrayList<>();
+            Iterator<Map.Entry<Reservation, Waiter>> queue = waiters.entrySet().iterator();
+            while (queue.hasNext()) {
+                Map.Entry<Reservation, Waiter> first = queue.next();
+                if (!fits(first.getKey(), first.getValue().bytes())) {
+                    break;
+                }
+                first.getKey().hold(first.getValue().bytes());
+                granted.add(first.getValue());
+                queue.remove();
+            }
+        }
+        granted.forEach(waiter -> waiter.granted().complete(true));
+    }
+
+    private void evictStalled() {
+        List<Transfer> stalled = new ArrayList<>();
+        synchronized (this) {
+            long now = clock.nanos();
+            Iterator<Transfer> oldestFirst = transfers.values().iterator();
+            while (oldestFirst.hasNext()) {
+                Transfer transfer = oldestFirst.next();
+                if (now - transfer.progressNanos() < STALL_TIMEOUT.toNanos()) {
+                    break;
+                }
+                stalled.add(transfer);
+                oldestFirst.remove();
+            }
+        }
+        evictions.addAndGet(stalled.size());
+        stalled.forEach(transfer -> transfer.evict().run());
+    }
+
+    /** The part of a budget that one request holds. Safe from any thread. A closed reservation stays empty. */
+    public final class Reservation implements AutoCloseable {
+        private long held;
+        private boolean closed;
+
+        private Reservation() {}
+
+        public MemoryBudget budget() {
+            return MemoryBudget.this;
+        }
+
+        public long bytes() {
+            synchronized (MemoryBudget.this) {
+                return held;
+            }
+        }
+
+        /** Changes the size to {@code bytes} if that needs no waiting. Shrinking always succeeds. */
+        public boolean tryResize(long bytes) {
+            return tryResize(bytes, false);
+        }
+
+        /** Changes the size to {@code bytes} unless that makes memory scarce. For work that is optional. */
+        public boolean tryResizeIfPlentiful(long bytes) {
+            return tryResize(bytes, true);
+        }
+
+        private boolean tryResize(long bytes, boolean onlyIfPlentiful) {
+            boolean grows;
+            boolean scarce;
+            boolean granted;
+            synchronized (MemoryBudget.this) {
+                grows = bytes > held;
+                scarce = used - held + bytes > capacity / 2;
+                granted = !closed && (!grows || (waiters.isEmpty() && (onlyIfPlentiful ? !scarce : fits(this, bytes))));
+                if (granted) {
+                    hold(bytes);
+                }
+            }
+            if (!grows) {
+                grantWaiters();
+            } else if (scarce) {
+                evictStalled();
+            }
+            return granted;
+        }
+
+        /** Changes the size to {@code bytes} even if that overdraws the budget. For memory that is in use already. */
+        public void resize(long bytes) {
+            synchronized (MemoryBudget.this) {
+                hold(closed ? 0 : bytes);
+            }
+            grantWaiters();
+        }
+
+        /**
+         * Changes the size to {@code bytes}, waiting if necessary. A reservation holds nothing while it waits, so that
+         * waiters cannot block each other.
+         *
+         * @return completes with false if {@code maxWait} passes, or the reservation is released, first; on {@code
+         *     loop} unless it is complete already
+         */
+        public CompletableFuture<Boolean> reserve(long bytes, Duration maxWait, Loop loop) {
+            if (tryResize(bytes)) {
+                return CompletableFuture.completedFuture(true);
+            }
+            release();
+            Waiter waiter = new Waiter(bytes, loop.promise());
+            synchronized (MemoryBudget.this) {
+                if (closed) {
+                    return CompletableFuture.completedFuture(false);
+                }
+                waiters.put(this, waiter);
+            }
+            grantWaiters();
+            checkLater(waiter, Deadline.after(loop.clock(), maxWait), loop);
+            return waiter.granted();
+        }
+
+        private void checkLater(Waiter waiter, Deadline deadline, Loop loop) {
+            long nanos = Math.max(0, Math.min(STALL_CHECK_NANOS, deadline.remainingNanos(loop.clock())));
+            loop.schedule(nanos, () -> {
+                if (waiter.granted().isDone()) {
+                    return;
+                }
+                evictStalled();
+                if (deadline.remainingNanos(loop.clock()) > 0) {
+                    checkLater(waiter, deadline, loop);
+                } else if (leaveQueue(waiter)) {
+                    grantWaiters();
+                    waiter.granted().complete(false);
+                }
+            });
+        }
+
+        private boolean leaveQueue(Waiter waiter) {
+            synchronized (MemoryBudget.this) {
+                return waiters.remove(this, waiter);
+            }
+        }
+
+        /** Counts a request that is rejected for lack of this memory, and returns its failure. */
+        public StreamException rejection() {
+            rejections.incrementAndGet();
+            return new StreamException.Throttled(
+                    "the proxy is overloaded: its memory for %s is in use; retry later or at another proxy"
+                            .formatted(name));
+        }
+
+        /**
+         * Records that the memory is now held until the client sends or receives something. Call it again after each
+         * progress.
+         *
+         * @param evict disconnects the client, which must lead to {@link #close}; called on any thread
+         */
+        public void awaitClient(Runnable evict) {
+            synchronized (MemoryBudget.this) {
+                transfers.remove(this);
+                if (held > 0) {
+                    transfers.put(this, new Transfer(clock.nanos(), evict));
+                }
+            }
+        }
+
+        /** Records that the memory no longer depends on the client. */
+        public void clientDone() {
+            synchronized (MemoryBudget.this) {
+                transfers.remove(this);
+            }
+        }
+
+        /** Returns the memory and stops waiting. The reservation can be used again. */
+        public void release() {
+            Waiter waiter;
+            synchronized (MemoryBudget.this) {
+                hold(0);
+                transfers.remove(this);
+                waiter = waiters.remove(this);
+            }
+            if (waiter != null) {
+                waiter.granted().complete(false);
+            }
+            grantWaiters();
+        }
+
+        @Override
+        public void close() {
+            synchronized (MemoryBudget.this) {
+                closed = true;
+            }
+            release();
+        }
+
+        /** Requires the lock. */
+        private void hold(long bytes) {
+            used += bytes - held;
+            held = bytes;
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.daybook.proxy.memory;
+
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Records;
+import io.daybook.stream.StoredBatch;
+import java.util.function.ToLongFunction;
+
+/**
+ * The memory of one response. A read reserves {@link #bytes} before it hands records to a protocol adapter. The adapter
+ * resizes the reservation once it has encoded them, and releases it once they are written or the client is gone.
+ *
+ * @param reservation of the {@linkplain ProxyMemory#responses budget for responses}
+ * @param encodedSize an upper bound of a record's size in the adapter's format
+ */
+public record ResponseMemory(Reservation reservation, ToLongFunction<ReadRecord> encodedSize) {
+    private static final int OBJECT_BYTES = 96;
+    private static final long SCARCE_READ_BYTES = 16 << 10;
+
+    /** Returns the memory that {@code records} and their encoding take together. */
+    public long bytes(Records records) {
+        long bytes = 0;
+        for (ReadRecord record : records) {
+            bytes += OBJECT_BYTES * (1L + record.content().headers().size())
+                    + record.content().contentBytes()
+                    + encodedSize.applyAsLong(record);
+        }
+        for (StoredBatch batch : records.batches()) {
+            bytes += OBJECT_BYTES + 2L * batch.bytes().length;
+        }
+        return bytes;
+    }
+
+    /** Returns how many bytes of content to read at once. Smaller steps spread scarce memory over more clients. */
+    public long readSize(long wanted) {
+        return reservation.budget().isScarce() ? Math.min(wanted, SCARCE_READ_BYTES) : wanted;
+    }
+}

@@ -1,0 +1,113 @@
+package io.daybook.proxy.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loop;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.sim.SimWorld;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class MemoryBudgetTest {
+    private static final Duration LONG = Duration.ofMinutes(5);
+
+    private final SimWorld world = new SimWorld(1);
+    private final Loop loop = world.node("proxy").loop("loop");
+    private final MemoryBudget budget = new MemoryBudget("responses", 100, loop.clock());
+
+    private Reservation holding(long bytes) {
+        Reservation reservation = budget.newReservation();
+        assertThat(reservation.tryResize(bytes)).isTrue();
+        return reservation;
+    }
+
+    @Test
+    void waitersAreServedInArrivalOrder() {
+        Reservation first = holding(50);
+        holding(40);
+        CompletableFuture<Boolean> large = budget.newReservation().reserve(45, LONG, loop);
+        CompletableFuture<Boolean> small = budget.newReservation().reserve(5, LONG, loop);
+        world.runFor(Duration.ofSeconds(1));
+        assertThat(small).isNotDone();
+
+        first.close();
+
+        assertThat(world.await(large)).isTrue();
+        assertThat(world.await(small)).isTrue();
+        assertThat(budget.used()).isEqualTo(90);
+    }
+
+    @Test
+    void aWaiterThatTimesOutOrIsClosedLeavesTheQueue() {
+        holding(90);
+        Reservation closed = budget.newReservation();
+        CompletableFuture<Boolean> abandoned = closed.reserve(40, LONG, loop);
+        CompletableFuture<Boolean> late = budget.newReservation().reserve(40, Duration.ofSeconds(3), loop);
+        CompletableFuture<Boolean> small = budget.newReservation().reserve(10, LONG, loop);
+
+        closed.close();
+
+        assertThat(world.await(abandoned)).isFalse();
+        assertThat(world.await(late)).isFalse();
+        assertThat(world.await(small)).isTrue();
+        closed.resize(10);
+        assertThat(budget.used()).isEqualTo(100);
+        assertThat(budget.waiting()).isZero();
+    }
+
+    @Test
+    void onlyOneReservationAboveTheCapacityIsGranted() {
+        holding(30);
+        holding(500);
+
+        assertThat(budget.newReservation().tryResize(1)).isFalse();
+    }
+
+    @Test
+    void optionalWorkLeavesHalfOfTheBudget() {
+        Reservation page = holding(10);
+
+        assertThat(page.tryResizeIfPlentiful(50)).isTrue();
+        assertThat(page.tryResizeIfPlentiful(51)).isFalse();
+        assertThat(page.bytes()).isEqualTo(50);
+    }
+
+    @Test
+    void aStalledClientIsEvictedOnlyWhenMemoryIsScarce() {
+        Reservation stalled = holding(30);
+        stalled.awaitClient(stalled::close);
+        world.runFor(LONG);
+        Reservation slow = holding(20);
+        assertThat(stalled.bytes()).isEqualTo(30);
+
+        slow.awaitClient(slow::close);
+        world.runFor(Duration.ofSeconds(6));
+        slow.awaitClient(slow::close);
+        world.runFor(Duration.ofSeconds(6));
+        holding(1);
+
+        assertThat(stalled.bytes()).isZero();
+        assertThat(slow.bytes()).isEqualTo(20);
+    }
+
+    @Test
+    void aWaiterEvictsAClientThatStallsLater() {
+        Reservation stalled = holding(100);
+        stalled.awaitClient(stalled::close);
+
+        assertThat(world.await(budget.newReservation().reserve(10, LONG, loop))).isTrue();
+    }
+
+    @Test
+    void theBudgetsNeverExceedWhatTheJvmCanAfford() {
+        ProxyMemory memory = ProxyMemory.of(DataSize.gibibytes(1024), loop.clock());
+
+        assertThat(memory.responses().capacity()
+                        + memory.requests().capacity()
+                        + memory.readers().capacity()
+                        + memory.sharedTails().bytes())
+                .isLessThan(Runtime.getRuntime().maxMemory());
+    }
+}

@@ -1,0 +1,136 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loop;
+import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.owned.SharedTails;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Followers stay within the proxy's budgets, and miss nothing when they have to wait. */
+class FollowerMemoryTest {
+    private static final Duration LONG = Duration.ofMinutes(5);
+
+    private final StreamWorld world = new StreamWorld(3);
+    private final Namespace reading = world.process("b");
+    private final Loop loop = world.world.node("b").loop("proxy");
+    // Enough for two readers.
+    private final ProxyMemory memory = ProxyMemory.of(DataSize.mebibytes(12), loop.clock());
+    private final SharedTails tails = new SharedTails(reading, loop, memory);
+    private StreamWriter writer;
+    private LogStream stream;
+
+    @BeforeEach
+    void createStream() {
+        Namespace writing = world.process("a");
+        world.await(writing.create("s"));
+        writer = world.await(writing.openWriter("s"));
+        stream = world.await(reading.open("s"));
+    }
+
+    private void append(int count) {
+        for (int i = 0; i < count; i++) {
+            world.await(writer.append(LogRecord.of(new byte[1_000])));
+        }
+        world.world.runFor(Duration.ofSeconds(1));
+    }
+
+    private ResponseMemory response() {
+        return new ResponseMemory(memory.responses().newReservation(), record -> 5_000);
+    }
+
+    private StreamReader follow(StartPosition start, ResponseMemory response) {
+        return world.await(tails.open(stream, start, ReaderOptions.DEFAULT, response));
+    }
+
+    @Test
+    void idleFollowersHoldNoMemory() {
+        append(1);
+        for (int i = 0; i < 20; i++) {
+            follow(StartPosition.tail(), response()).next(10, 1 << 20, LONG);
+        }
+        world.world.runFor(Duration.ofSeconds(3));
+
+        assertThat(memory.responses().used()).isZero();
+        assertThat(memory.readers().used()).isZero();
+    }
+
+    @Test
+    void followersWaitForResponseMemoryAndThenGetEveryRecord() {
+        append(2);
+        Reservation other = memory.responses().newReservation();
+        other.resize(memory.responses().capacity());
+        ResponseMemory behindResponse = response();
+        StreamReader behind = follow(StartPosition.head(), behindResponse);
+        StreamReader current = follow(StartPosition.tail(), response());
+        append(1);
+        assertThat(world.await(behind.next(1, 1, Duration.ofSeconds(5)))).isEmpty();
+        assertThat(world.await(current.next(1, 1, Duration.ofSeconds(5)))).isEmpty();
+        CompletableFuture<Records> old = behind.next(1, 1, LONG);
+        CompletableFuture<Records> newest = current.next(1, 1, LONG);
+        world.world.runFor(Duration.ofSeconds(20));
+
+        other.close();
+
+        assertThat(world.await(old)).extracting(ReadRecord::offset).containsExactly(0L);
+        assertThat(world.await(newest)).extracting(ReadRecord::offset).containsExactly(2L);
+        assertThat(behindResponse.reservation().bytes()).isGreaterThan(6_000);
+    }
+
+    @Test
+    void followersThatAreBehindTakeTurnsWithTheReaders() {
+        append(20);
+        List<StreamReader> followers = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            followers.add(follow(StartPosition.head(), response()));
+        }
+
+        for (long offset = 0; offset < 20; offset++) {
+            for (StreamReader follower : followers) {
+                assertThat(world.await(follower.next(1, 1, LONG)))
+                        .extracting(ReadRecord::offset)
+                        .containsExactly(offset);
+                assertThat(memory.readers().used()).isLessThanOrEqualTo(2 * ProxyMemory.READER_BYTES);
+            }
+        }
+        followers.forEach(StreamReader::close);
+        world.world.runFor(Duration.ofMillis(1));
+        assertThat(memory.readers().used()).isZero();
+    }
+
+    @Test
+    void closingEndsAWaitingReadAtOnce() {
+        StreamReader leaving = follow(StartPosition.tail(), response());
+        CompletableFuture<Records> left = leaving.next(1, 1, LONG);
+        CompletableFuture<Records> stopped =
+                follow(StartPosition.tail(), response()).next(1, 1, LONG);
+        world.world.runFor(Duration.ofSeconds(3));
+
+        leaving.close();
+        world.world.runFor(Duration.ofMillis(1));
+        assertThat(left.handle((records, failure) -> failure).getNow(null)).isInstanceOf(StreamException.Closed.class);
+
+        tails.close();
+        world.world.runFor(Duration.ofMillis(1));
+        assertThat(stopped.handle((records, failure) -> failure).getNow(null))
+                .isInstanceOf(StreamException.Unavailable.class);
+    }
+}
