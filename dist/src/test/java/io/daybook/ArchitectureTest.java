@@ -158,6 +158,7 @@ final class ArchitectureTest {
 
     @ArchTest
     static final ArchRule theProxyKnowsOnlyTheValuesOfLedgers = in("io.daybook.proxy..")
+            .except("io.daybook.proxy.server") // where ProxyProcess connects to the cluster
             .mayNotImport(describe(
                     "a package below ledger", type -> type.getPackageName().startsWith("io.daybook.ledger.")));
 
@@ -208,7 +209,7 @@ final class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyTheProgramAndHttpServersSpeakJson = in("io.daybook..")
-            .except("io.daybook.cli..", "io.daybook.proxy.http..", "io.daybook.proxy.token", "io.daybook.admin..")
+            .except("io.daybook.cli..", "io.daybook.proxy.http..", "io.daybook.admin..")
             .mayNotImport("com.fasterxml.jackson..");
 
     @ArchTest

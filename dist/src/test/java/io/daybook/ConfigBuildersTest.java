@@ -30,6 +30,7 @@ import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.server.AdminSettings;
+import io.daybook.proxy.server.OriginConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ServerTls;
 import io.daybook.stream.Codec;
@@ -150,7 +151,8 @@ final class ConfigBuildersTest {
                                 Limits.idle(seconds(1)),
                                 new AccessConfig(List.of(Path.of("key")), "audience", Duration.ofHours(1)),
                                 new ServerTls(files, ClientAuth.REQUIRE),
-                                new AdminSettings(bind, FOLDER, List.of()))));
+                                new AdminSettings(bind, FOLDER, List.of()),
+                                new OriginConfig(List.of("logs.example"), List.of()))));
     }
 
     @ParameterizedTest(name = "{0}")

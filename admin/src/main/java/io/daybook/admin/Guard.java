@@ -9,12 +9,9 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.netty.util.NetUtil;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +25,7 @@ final class Guard implements DecoratingHttpServiceFunction {
     private static final Set<HttpMethod> CHANGING =
             Set.of(HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE, HttpMethod.PATCH);
 
-    private final Set<String> names = new TreeSet<>(Set.of("localhost", "127.0.0.1", "::1"));
+    private final HostNames names;
     private final List<String> secrets;
     private volatile @Nullable AdminToken token; // once it is known
     private volatile @Nullable String never; // why it never will be
@@ -39,7 +36,7 @@ final class Guard implements DecoratingHttpServiceFunction {
      */
     Guard(List<String> more, List<String> secrets) {
         this.secrets = List.copyOf(secrets);
-        more.forEach(name -> names.add(plain(name)));
+        this.names = new HostNames(more);
     }
 
     void accept(AdminToken known) {
@@ -67,15 +64,14 @@ final class Guard implements DecoratingHttpServiceFunction {
         if (request.headers().getAll(HttpHeaderNames.HOST).size() > 1) {
             return Problem.of(HttpStatus.BAD_REQUEST, "the request names several hosts; name one");
         }
-        String host = host(authority);
-        if (!names.contains(host)
-                && !host.equals(NetUtil.toAddressString(context.localAddress().getAddress()))) {
+        if (!names.accepts(authority, context.localAddress().getAddress())) {
             return Problem.of(
                     HttpStatus.MISDIRECTED_REQUEST,
-                    "this server is not called '%s'; use its address, or add the name to its settings".formatted(host));
+                    "this server is not called '%s'; use its address, or add the name to its settings"
+                            .formatted(HostNames.hostOf(authority)));
         }
         String origin = request.headers().get(HttpHeaderNames.ORIGIN);
-        if (origin != null && !origin.equals("http://" + authority) && !origin.equals("https://" + authority)) {
+        if (origin != null && !HostNames.isSameOrigin(origin, authority)) {
             return Problem.of(HttpStatus.FORBIDDEN, "a web page from %s may not use this server".formatted(origin));
         }
         if (LOOKING.contains(request.method()) && secrets.stream().noneMatch(context.path()::startsWith)) {
@@ -112,17 +108,5 @@ final class Guard implements DecoratingHttpServiceFunction {
         return headers.toBuilder()
                 .set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer")
                 .build();
-    }
-
-    /** Without port, and as {@link #plain} has it. */
-    private static String host(String authority) {
-        int colon = authority.lastIndexOf(':');
-        return plain(colon < 0 || authority.endsWith("]") ? authority : authority.substring(0, colon));
-    }
-
-    /** A name in lower case, or an address in the one form that stands for all its spellings: IPv6 has many. */
-    private static String plain(String host) {
-        byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
-        return address == null ? host.toLowerCase(Locale.ROOT) : NetUtil.bytesToIpAddress(address);
     }
 }

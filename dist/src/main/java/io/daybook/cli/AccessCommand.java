@@ -11,6 +11,7 @@ import io.daybook.namespace.access.StreamRules;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.proxy.access.AccessConfig;
+import io.daybook.proxy.token.KeyFiles;
 import io.daybook.proxy.token.Token;
 import io.daybook.proxy.token.TokenKey;
 import java.io.IOException;
@@ -38,10 +39,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook access …}: who may do what through proxies. */
+/** {@code daybook access …}: tokens and access rules for proxies. */
 @Command(
         name = "access",
-        description = "Tokens and rules: who may do what with streams through proxies.",
+        description = "Tokens and access rules for clients of proxies.",
         subcommands = {
             AccessCommand.Keys.class,
             AccessCommand.Issue.class,
@@ -55,23 +56,23 @@ final class AccessCommand extends Group {
     @Command(
             name = "key",
             description =
-                    "Makes a pair of keys for tokens: FILE, which 'access token' signs them with, and FILE.pub, which proxies check them with.",
+                    "Generates a key pair: FILE signs tokens ('access token'), and FILE.pub verifies them (proxy.tokens.keys).",
             footer = {"", "Example: daybook access key tokens.key"})
     static final class Keys implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "FILE", description = "the private key; there must be no such file yet")
+        @Parameters(index = "0", paramLabel = "FILE", description = "the private key file, which must not exist yet")
         private Path file = Path.of("");
 
         @Override
         public Integer call() {
             TokenKey.Pair pair = TokenKey.newPair();
-            Path shown = Path.of(file + ".pub");
-            for (Path each : List.of(file, shown)) {
+            Path publicFile = Path.of(file + ".pub");
+            for (Path each : List.of(file, publicFile)) {
                 if (Files.exists(each)) {
                     throw exists(each, null);
                 }
             }
-            write(shown, pair.shown(), "rw-r--r--");
-            write(file, pair.hidden().reveal(), "rw-------");
+            write(publicFile, pair.publicKey(), "rw-r--r--");
+            write(file, pair.privateKey().reveal(), "rw-------");
             return ExitCode.OK;
         }
 
@@ -105,7 +106,7 @@ final class AccessCommand extends Group {
             description = "Prints a token for a principal; its id, for 'access revoke', goes to standard error.",
             footer = {"", "Example: daybook access token alice --key tokens.key --for 1h > alice.token"})
     static final class Issue implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "PRINCIPAL", description = "who will have it")
+        @Parameters(index = "0", paramLabel = "PRINCIPAL", description = "the subject of the token")
         private String principal = "";
 
         @Option(names = "--key", required = true, paramLabel = "FILE", description = "the private key, or the secret")
@@ -115,14 +116,20 @@ final class AccessCommand extends Group {
                 names = "--for",
                 defaultValue = "1h",
                 paramLabel = "TIME",
-                description = "how long it counts (default ${DEFAULT-VALUE})")
+                description = "its lifetime (default ${DEFAULT-VALUE})")
         private Duration life = Duration.ofHours(1);
 
         @Option(
                 names = "--audience",
                 paramLabel = "NAME",
-                description = "proxy.tokens.audience of the proxies that are to take it (default daybook)")
+                description = "proxy.tokens.audience of the proxies that will accept it (default daybook)")
         private String audience = AccessConfig.NONE.audience();
+
+        @Option(
+                names = "--issuer",
+                paramLabel = "NAME",
+                description = "the iss claim, for proxies that set proxy.tokens.issuer (default none)")
+        private String issuer = "";
 
         @Mixin
         private final OutputOptions output = new OutputOptions();
@@ -136,11 +143,11 @@ final class AccessCommand extends Group {
             Secret text;
             try {
                 token = new Token(id, principal, audience, now, now + life.toMillis());
-                text = token.signed(TokenKey.read(key));
+                text = token.signed(KeyFiles.signingKey(key), issuer.isEmpty() ? Map.of() : Map.of("iss", issuer));
             } catch (IllegalArgumentException refused) {
                 throw new CommandFailure(ExitCode.USAGE, String.valueOf(refused.getMessage()), refused);
             }
-            String ends = Instant.ofEpochSecond(token.endsMillis() / 1_000).toString();
+            String ends = Instant.ofEpochSecond(token.expiresMillis() / 1_000).toString();
             if (output.json()) {
                 Map<String, Object> line = new LinkedHashMap<>();
                 line.put("token", text.reveal());
@@ -150,7 +157,7 @@ final class AccessCommand extends Group {
                 System.out.println(JsonOutput.line(line));
             } else {
                 System.out.println(text.reveal());
-                System.err.println("token %s counts for %s, until %s".formatted(id, Durations.format(life), ends));
+                System.err.println("token %s is valid for %s, until %s".formatted(id, Durations.format(life), ends));
             }
             return ExitCode.OK;
         }
@@ -172,7 +179,7 @@ final class AccessCommand extends Group {
             return ExitCode.OK;
         }
 
-        /** What is allowed afterwards. */
+        /** Returns the resulting rules. */
         abstract StreamRules run(AccessStore store);
 
         private void print(StreamRules rules) {
@@ -200,7 +207,7 @@ final class AccessCommand extends Group {
 
     @Command(
             name = "list",
-            description = "Prints the rules; what none of them permits is denied.",
+            description = "Lists the rules and revocations. Anything that no rule permits is denied.",
             footer = {"", "Example: daybook access list -o json"})
     static final class ListAll extends OnRules {
         @Override
@@ -214,7 +221,7 @@ final class AccessCommand extends Group {
         @Parameters(
                 index = "0",
                 paramLabel = "PRINCIPAL",
-                description = "whom it is about; '*' for everybody who shows who he is")
+                description = "a token's subject or a certificate's name; '*' for every authenticated caller")
         private String principal = "";
 
         @Option(
@@ -227,7 +234,7 @@ final class AccessCommand extends Group {
                 names = "--to",
                 split = ",",
                 paramLabel = "PERMISSION",
-                description = "${COMPLETION-CANDIDATES}, with commas between them (default all)")
+                description = "${COMPLETION-CANDIDATES}, separated by commas (default all)")
         private Set<Permission> permissions = EnumSet.allOf(Permission.class);
 
         Rule rule() {
@@ -243,7 +250,7 @@ final class AccessCommand extends Group {
 
     @Command(
             name = "allow",
-            description = "Lets a principal do more.",
+            description = "Grants permissions to a principal.",
             footer = {"", "Example: daybook access allow alice --streams orders --to append,read"})
     static final class Allow extends OnRule {
         @Override
@@ -255,7 +262,7 @@ final class AccessCommand extends Group {
     @Command(
             name = "deny",
             description =
-                    "Takes permissions back from a rule with the same principal and streams; proxies end what depends on them within seconds.",
+                    "Removes permissions from the rule with this principal and these streams. Takes effect within seconds, also on open sessions.",
             footer = {"", "Example: daybook access deny alice --streams orders --to append"})
     static final class Deny extends OnRule {
         @Override
@@ -277,7 +284,7 @@ final class AccessCommand extends Group {
 
     @Command(
             name = "revoke",
-            description = "Has tokens count no more; proxies end what was begun with them within seconds.",
+            description = "Revokes tokens. Takes effect within seconds, also on open sessions.",
             footer = {"", "Example: daybook access revoke --principal alice"})
     static final class Revoke extends OnRules {
         @ArgGroup(multiplicity = "1")
@@ -291,7 +298,7 @@ final class AccessCommand extends Group {
             @Option(
                     names = "--principal",
                     paramLabel = "NAME",
-                    description = "all tokens and certificates that this principal has got until now")
+                    description = "all tokens and certificates issued to this principal so far")
             private @Nullable String principal;
         }
 

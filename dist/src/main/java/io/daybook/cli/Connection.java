@@ -1,11 +1,8 @@
 package io.daybook.cli;
 
-import io.daybook.admin.cluster.ClusterApi;
-import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Metrics;
-import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
@@ -19,15 +16,14 @@ import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MetadataUri;
-import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
-import io.daybook.proxy.server.ProxyServer;
-import io.daybook.stream.reader.ReaderConfig;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.writer.WriterConfig;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,25 +56,48 @@ final class Connection implements AutoCloseable {
     }
 
     static Connection open(String uri, ClientConfig config, WriterConfig streams) {
-        MetadataUri parsed;
-        try {
-            parsed = MetadataUri.parse(uri);
-        } catch (IllegalArgumentException malformed) {
-            throw new CommandFailure(ExitCode.USAGE, String.valueOf(malformed.getMessage()), malformed);
-        }
-        ClientConfig secured = config.tls().on() ? config : config.withTls(DevNote.tls(parsed.toString()));
+        MetadataUri parsed = parse(uri);
+        ClientConfig secured = secured(parsed, config);
         try {
             return new Connection(Cluster.open(parsed, secured).join(), secured, streams);
         } catch (CompletionException e) {
             if (Futures.cause(e) instanceof MetaException refused && refused.kind() == MetaException.Kind.REFUSED) {
                 throw refused;
             }
-            throw new CommandFailure(
-                    ExitCode.UNAVAILABLE,
-                    "no cluster answers at %s; start one with 'daybook dev', or name another with --metadata"
-                            .formatted(parsed),
-                    e);
+            throw unreachable(parsed, e);
         }
+    }
+
+    /** Starts a proxy, which has its own connection, and reports failures as {@link #open} does. */
+    static ProxyProcess startProxy(String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
+        MetadataUri parsed = parse(uri);
+        try {
+            return ProxyProcess.start(new ProxyProcess.Config(parsed, secured(parsed, client), namespace, proxy));
+        } catch (CompletionException e) {
+            boolean silent =
+                    Futures.cause(e) instanceof MetaException meta && meta.kind() == MetaException.Kind.UNAVAILABLE;
+            throw silent ? unreachable(parsed, e) : e;
+        }
+    }
+
+    private static MetadataUri parse(String uri) {
+        try {
+            return MetadataUri.parse(uri);
+        } catch (IllegalArgumentException malformed) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(malformed.getMessage()), malformed);
+        }
+    }
+
+    private static ClientConfig secured(MetadataUri uri, ClientConfig config) {
+        return config.tls().on() ? config : config.withTls(DevNote.tls(uri.toString()));
+    }
+
+    private static CommandFailure unreachable(MetadataUri uri, Throwable cause) {
+        return new CommandFailure(
+                ExitCode.UNAVAILABLE,
+                "no cluster answers at %s; start one with 'daybook dev', or name another with --metadata"
+                        .formatted(uri),
+                cause);
     }
 
     /** Makes the first metadata of the cluster at {@code uri} if it has none. */
@@ -166,18 +185,6 @@ final class Connection implements AutoCloseable {
     /** A namespace below {@code root}; the caller closes it before this connection. */
     Namespace namespace(String root, String name) {
         return Namespaces.open(config(root, name), cluster, ledgers()).join();
-    }
-
-    /** Lets {@code proxy}, which the caller closes before this connection, answer for a namespace below {@code root}. */
-    void serve(ProxyServer proxy, String root, String name) {
-        SameClusterStore store = new SameClusterStore(cluster.store(), cluster.uri(), layout(), loop());
-        HostPort admin = proxy.openAdmin(ledgers().metrics(), ClusterApi.open(store, true));
-        NamespaceConfig found = config(root, name)
-                .withAddress(proxy.url())
-                .withAdminAddress(admin.toString())
-                .withReader(ReaderConfig.DEFAULT.withReadAheadSize(DataSize.mebibytes(1))); // it has many readers
-        proxy.serve(Namespaces.open(found, cluster, ledgers()).join(), loop(), access(root, name))
-                .join();
     }
 
     /** Who may do what with the streams of a namespace. */

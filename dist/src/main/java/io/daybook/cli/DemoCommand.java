@@ -7,9 +7,10 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.ProxyClient;
 import io.daybook.proxy.server.ProxyConfig;
-import io.daybook.proxy.server.ProxyServer;
+import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
@@ -62,7 +63,11 @@ final class DemoCommand implements Callable<Integer> {
                         new UntilInterrupted(); // the cluster's files are deleted before the process ends
                 EmbeddedBookies cluster = EmbeddedBookies.start(BOOKIES);
                 Connection connection = Connection.open(cluster.uri().toString(), config);
-                @Nullable ProxyServer server = proxy ? serve(connection) : null;
+                @Nullable
+                        ProxyProcess server = proxy
+                                ? Connection.startProxy(
+                                        cluster.uri().toString(), config, NamespaceConfig.DEFAULT, ProxyConfig.DEFAULT)
+                                : null;
                 Namespace namespace = server == null
                         ? connection.namespace(StreamCommand.ROOT, StreamCommand.NAMESPACE)
                         : ProxyClient.connect("daybook://" + server.address()).join()) {
@@ -76,12 +81,6 @@ final class DemoCommand implements Callable<Integer> {
             print(result);
             return result.verified() ? ExitCode.OK : ExitCode.PROBLEMS;
         }
-    }
-
-    private static ProxyServer serve(Connection connection) {
-        ProxyServer server = ProxyServer.listen(ProxyConfig.DEFAULT);
-        connection.serve(server, StreamCommand.ROOT, StreamCommand.NAMESPACE);
-        return server;
     }
 
     private Result run(

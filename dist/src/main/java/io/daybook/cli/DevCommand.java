@@ -8,10 +8,10 @@ import io.daybook.bookie.embedded.LastAddress;
 import io.daybook.bookie.server.AdminConfig;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.ledger.client.ClientConfig;
-import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.server.AdminSettings;
 import io.daybook.proxy.server.ProxyConfig;
-import io.daybook.proxy.server.ProxyServer;
+import io.daybook.proxy.server.ProxyProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,26 +120,24 @@ final class DevCommand implements Callable<Integer> {
         LastAddress last = new LastAddress(folder.resolve("proxy-endpoint"));
         try (Admins admins = new Admins();
                 EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
-                Connection connection = Connection.open(cluster.uri().toString(), client, upkeep.streams());
-                Janitor janitor = connection.janitor(StreamCommand.ROOT, StreamCommand.NAMESPACE);
-                ProxyServer proxy = ProxyServer.listen(ProxyConfig.DEFAULT
-                        .withPort(httpPort != 0 ? httpPort : last.freePort())
-                        .withIdleRelease(IDLE_RELEASE)
-                        .withAdmin(AdminSettings.DEFAULT.in(folder)))) {
+                ProxyProcess proxy = Connection.startProxy(
+                        cluster.uri().toString(),
+                        client,
+                        NamespaceConfig.DEFAULT.withWriter(upkeep.streams()),
+                        ProxyConfig.DEFAULT
+                                .withPort(httpPort != 0 ? httpPort : last.freePort())
+                                .withIdleRelease(IDLE_RELEASE)
+                                .withAdmin(AdminSettings.DEFAULT.in(folder)))) {
             admins.serve(cluster);
             last.note(proxy.address());
-            janitor.start();
-            connection.serve(proxy, StreamCommand.ROOT, StreamCommand.NAMESPACE);
             List<String> addresses =
                     cluster.addresses().stream().map(HostPort::toString).toList();
             String uri = cluster.uri().toString();
             String http = proxy.address().toString();
-            String proxyAdmin = String.valueOf(proxy.adminAddress());
+            String proxyAdmin = proxy.adminAddress().toString();
             boolean noted = note(folder, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
             output.ready(uri, http, addresses);
-            admins.addresses().stream()
-                    .limit(1)
-                    .forEach(admin -> System.err.println("the console is at http://%s/".formatted(admin)));
+            System.err.println("the console is at http://%s/".formatted(proxyAdmin));
             try {
                 running.await(cluster.ended());
             } finally {

@@ -5,11 +5,11 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Namespace;
-import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.server.ProxyConfig;
-import io.daybook.proxy.server.ProxyServer;
+import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyState;
 import io.daybook.stream.writer.WriterConfig;
@@ -79,17 +79,17 @@ final class ProxyCommand extends Group {
             String cluster = configured != null && config.sets("metadata.uri") && !metadata.onCommandLine()
                     ? configured
                     : metadata.choose(configured);
+            NamespaceConfig served = NamespaceConfig.DEFAULT
+                    .withStreamRoot(namespace.root)
+                    .withNamespace(namespace.name)
+                    .withWriter(streams);
             try (UntilInterrupted running = new UntilInterrupted();
-                    Connection connection = Connection.open(cluster, client, streams);
-                    Janitor janitor = connection.janitor(namespace.root, namespace.name);
-                    ProxyServer proxy = ProxyServer.listen(settings)) {
-                janitor.start();
-                connection.serve(proxy, namespace.root, namespace.name);
+                    ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings)) {
                 if (output.json()) {
                     Map<String, Object> line = new LinkedHashMap<>();
                     line.put("ready", true);
                     line.put("http", proxy.address().toString());
-                    line.put("admin", String.valueOf(proxy.adminAddress()));
+                    line.put("admin", proxy.adminAddress().toString());
                     line.put("pid", ProcessHandle.current().pid());
                     System.out.println(JsonOutput.line(line));
                 } else {

@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
-import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.server.ProxyConfig;
-import io.daybook.proxy.server.ProxyServer;
+import io.daybook.proxy.server.ProxyProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The way of docs/proxy.md to a stream that is not for everybody. */
+/** Follows the steps of docs/proxy-access.md. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class AccessCommandsTest {
 
@@ -41,9 +40,8 @@ class AccessCommandsTest {
 
         AccessConfig access = new AccessConfig(List.of(Path.of(key + ".pub")), "daybook", Duration.ofHours(1));
         try (EmbeddedBookies cluster = EmbeddedBookies.start(3);
-                Connection connection = Connection.open(cluster.uri().toString(), ClientConfig.DEFAULT);
-                ProxyServer proxy = ProxyServer.listen(ProxyConfig.DEFAULT.withAccess(access))) {
-            connection.serve(proxy, StreamCommand.ROOT, StreamCommand.NAMESPACE);
+                ProxyProcess proxy = ProxyProcess.start(
+                        ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT.withAccess(access)))) {
             String uri = cluster.uri().toString();
             String[] append = {
                 "stream",
@@ -64,7 +62,7 @@ class AccessCommandsTest {
                             "orders/eu",
                             "--proxy",
                             proxy.address().toString()),
-                    "wants to know who asks");
+                    "authentication is required");
             denied(Ran.daybook(new byte[] {'x'}, append), "alice may not");
             assertThat(Ran.daybook("access", "allow", "alice", "--streams", "orders", "--metadata", uri)
                             .fine(0)

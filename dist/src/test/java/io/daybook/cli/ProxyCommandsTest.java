@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.server.ProxyConfig;
-import io.daybook.proxy.server.ProxyServer;
+import io.daybook.proxy.server.ProxyProcess;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -21,8 +21,8 @@ class ProxyCommandsTest {
     private static EmbeddedBookies cluster;
     private static String uri;
     private static Connection connection;
-    private static ProxyServer first;
-    private static ProxyServer second;
+    private static ProxyProcess first;
+    private static ProxyProcess second;
 
     @BeforeAll
     static void start() {
@@ -33,10 +33,8 @@ class ProxyCommandsTest {
         second = serve();
     }
 
-    private static ProxyServer serve() {
-        ProxyServer proxy = ProxyServer.listen(ProxyConfig.DEFAULT);
-        connection.serve(proxy, StreamCommand.ROOT, StreamCommand.NAMESPACE);
-        return proxy;
+    private static ProxyProcess serve() {
+        return ProxyProcess.start(ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT));
     }
 
     @AfterAll

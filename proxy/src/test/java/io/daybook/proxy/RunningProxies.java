@@ -1,29 +1,20 @@
 package io.daybook.proxy;
 
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.ClientConfig;
-import io.daybook.ledger.client.Cluster;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.namespace.client.Namespaces;
-import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.proxy.server.ProxyConfig;
-import io.daybook.proxy.server.ProxyServer;
-import java.util.ArrayList;
+import io.daybook.proxy.server.ProxyProcess;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Proxies in this process that serve one namespace of the {@link SharedCluster}. */
 public final class RunningProxies implements AutoCloseable {
     private final NamespaceConfig namespace;
-    private final Map<String, ProxyServer> proxies = new LinkedHashMap<>();
-    private final List<AutoCloseable> parts = new ArrayList<>();
-    private @Nullable AccessStore access;
+    private final Map<String, ProxyProcess> proxies = new LinkedHashMap<>();
 
     /** Serves a namespace that no other test uses. */
     public RunningProxies() {
@@ -36,27 +27,10 @@ public final class RunningProxies implements AutoCloseable {
 
     /** Starts one more; returns its URL. */
     public String start(ProxyConfig config) {
-        Cluster cluster =
-                Cluster.open(SharedCluster.uri(), ClientConfig.DEFAULT).join();
-        LedgerClient ledgers = cluster.openLedgers().join();
-        ProxyServer proxy = ProxyServer.listen(config);
-        String url = proxy.url();
-        if (config.admin().folder() != null) {
-            proxy.openAdmin(ledgers.metrics());
-        }
-        access = new AccessStore(
-                cluster.store(),
-                NamespaceLayout.of(namespace.streamRoot(), namespace.namespace()),
-                cluster.loops().of(0));
-        proxy.serve(
-                        Namespaces.open(namespace.withAddress(url), cluster, ledgers)
-                                .join(),
-                        cluster.loops().of(0),
-                        access)
-                .join();
-        proxies.put(url, proxy);
-        parts.addAll(List.of(ledgers, cluster));
-        return url;
+        ProxyProcess proxy = ProxyProcess.start(
+                new ProxyProcess.Config(SharedCluster.uri(), ClientConfig.DEFAULT, namespace, config));
+        proxies.put(proxy.url(), proxy);
+        return proxy.url();
     }
 
     /** The namespace that the proxies serve. */
@@ -64,12 +38,12 @@ public final class RunningProxies implements AutoCloseable {
         return namespace;
     }
 
-    /** The rules of the proxies, of which one must have been started. */
+    /** The rules of the proxies, of which one must be running. */
     public AccessStore access() {
-        return Objects.requireNonNull(access, "no proxy was started");
+        return proxies.values().iterator().next().access();
     }
 
-    /** Where operators are answered by the proxy at {@code url}, if it has a folder for their token. */
+    /** The URL of the admin server of the proxy at {@code url}. */
     public String admin(String url) {
         return "http://" + Objects.requireNonNull(proxies.get(url)).adminAddress();
     }
@@ -88,9 +62,6 @@ public final class RunningProxies implements AutoCloseable {
 
     @Override
     public void close() throws Exception {
-        proxies.values().forEach(ProxyServer::close);
-        for (AutoCloseable part : parts) {
-            part.close();
-        }
+        proxies.values().forEach(ProxyProcess::close);
     }
 }

@@ -3,6 +3,7 @@ package io.daybook.base.config;
 import io.daybook.base.Internal;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -39,6 +40,14 @@ public interface ConfigSection {
     boolean bool(String key, boolean byDefault);
 
     String text(String key, String byDefault);
+
+    /** Returns a list of strings, written as a list or separated by commas. It is empty by default. */
+    default List<String> texts(String key) {
+        return Arrays.stream(text(key, "").split(",", -1))
+                .map(String::strip)
+                .filter(item -> !item.isEmpty())
+                .toList();
+    }
 
     /** Records a problem that only a comparison of several keys shows. */
     void problem(String key, String sentence);

@@ -138,6 +138,17 @@ public final class ConfigTree implements ConfigSection {
     }
 
     @Override
+    public List<String> texts(String key) {
+        String path = prefix + key;
+        ConfigValue value = sources.find(path);
+        if (value == null || value.shape() != Shape.LIST) {
+            return ConfigSection.super.texts(key);
+        }
+        sources.asked(new ConfigSetting(path, "text", "", null, null, String.join(",", value.items()), value.origin()));
+        return value.items();
+    }
+
+    @Override
     public void problem(String key, String sentence) {
         String path = prefix + key;
         sources.problem(sources.origin(path), "'%s': %s".formatted(path, sentence));

@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProxyConfigTest {
     private static ProxyConfig read(Map<String, String> settings) {
@@ -46,6 +48,24 @@ class ProxyConfigTest {
 
         settings.put("proxy.advertised", "proxy-1.example.org");
         assertThat(read(settings).advertised()).isEqualTo("proxy-1.example.org");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            proxy.allowed-hosts      | logs.example:443          | not a host name
+            proxy.allowed-hosts      | *.example                 | not a host name
+            proxy.cors.origins       | app.example               | not an origin
+            proxy.cors.origins       | https://app.example/page  | not an origin
+            proxy.cors.origins       | null                      | not an origin
+            proxy.tokens.keys        | https://id.example/keys   | proxy.tokens.jwks-url
+            proxy.tokens.jwks-url    | http://id.example/keys    | must be an https URL
+            proxy.tokens.jwks-url    | http://127.0.0.1.example/ | must be an https URL
+            proxy.tokens.jwks-url    | https://a:b@id.example/   | must be an https URL
+            proxy.tokens.issuer      | http://id.example         | must be an https URL
+            proxy.tokens.authorities | authority.pem             | has no effect
+            """)
+    void rejectsUnusableAccessSettings(String key, String value, String problem) {
+        assertThatThrownBy(() -> read(Map.of(key, value))).hasMessageContainingAll(key, problem);
     }
 
     @Test

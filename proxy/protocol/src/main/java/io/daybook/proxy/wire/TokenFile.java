@@ -6,14 +6,22 @@ import io.daybook.base.time.Clock;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The token in a file, which somebody replaces before it ends: looked at once a second while it is used. Safe from any thread. */
+/**
+ * Supplies the bearer token in a file that another process renews. The file is read at most once a second, and only
+ * while the token is in use. Thread-safe.
+ */
 public final class TokenFile implements Supplier<@Nullable Secret> {
-    private static final long LOOK_NANOS = 1_000_000_000;
+    /** The maximum length of a token. Tokens that list many groups have tens of kilobytes. */
+    public static final int TOKEN_LENGTH_MAX = 48 << 10;
+
+    private static final long REREAD_INTERVAL_NANOS = 1_000_000_000;
 
     private final Path file;
     private final Clock clock;
@@ -26,21 +34,41 @@ public final class TokenFile implements Supplier<@Nullable Secret> {
         this.clock = clock;
     }
 
-    /** Fails with Unauthenticated, which names the file, if it cannot be read. */
+    /**
+     * Returns the current token.
+     *
+     * @throws StreamException.Unauthenticated if the file cannot be read or does not contain a token
+     */
     @Override
     public Secret get() {
-        Read known = last;
+        Read previous = last;
         long now = clock.nanos();
-        if (known != null && now - known.nanos() < LOOK_NANOS) {
-            return known.token();
+        if (previous != null && now - previous.nanos() < REREAD_INTERVAL_NANOS) {
+            return previous.token();
         }
-        try {
-            Secret token = Secret.of(Files.readString(file).strip());
-            last = new Read(token, now);
-            return token;
+        String text = read();
+        if (text.isEmpty() && previous == null) {
+            throw unusable("the file is empty");
+        }
+        if (text.length() > TOKEN_LENGTH_MAX || !text.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+            throw unusable("it must be one word of at most %d KiB of ASCII".formatted(TOKEN_LENGTH_MAX >> 10));
+        }
+        // A shell redirection leaves the file empty until the new token has been issued.
+        Secret token = text.isEmpty() && previous != null ? previous.token() : Secret.of(text);
+        last = new Read(token, now);
+        return token;
+    }
+
+    private String read() {
+        try (InputStream in = Files.newInputStream(file)) {
+            return new String(in.readNBytes(2 * TOKEN_LENGTH_MAX), StandardCharsets.ISO_8859_1).strip();
         } catch (IOException e) {
-            throw new StreamException.Unauthenticated(
-                    Outcome.NOT_APPLIED, "the token cannot be read from %s: %s".formatted(file, FileReason.of(e)));
+            throw unusable(FileReason.of(e));
         }
+    }
+
+    private StreamException unusable(String reason) {
+        return new StreamException.Unauthenticated(
+                Outcome.NOT_APPLIED, "the token cannot be read from %s: %s".formatted(file, reason));
     }
 }

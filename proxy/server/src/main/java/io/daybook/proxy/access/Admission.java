@@ -1,78 +1,108 @@
 package io.daybook.proxy.access;
 
 import io.daybook.namespace.access.Identity;
+import io.daybook.namespace.access.Permission;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** One request that was let in, for as long as it lasts. Safe from any thread. */
+/** An authenticated request in flight, with the permissions that it has used so far. Thread-safe. */
 public final class Admission implements AutoCloseable {
     private final Gate gate;
-    private final Identity who;
+    private final Credential credential;
     private final String from;
     private final Consumer<StreamException> end;
-    private final Set<Demand> demands = ConcurrentHashMap.newKeySet();
+    private final Set<Demand> granted = ConcurrentHashMap.newKeySet();
 
-    Admission(Gate gate, Identity who, String from, Consumer<StreamException> end) {
+    Admission(Gate gate, Credential credential, String from, Consumer<StreamException> end) {
         this.gate = gate;
-        this.who = who;
+        this.credential = credential;
         this.from = from;
         this.end = end;
     }
 
+    /** Returns the caller. */
     public Identity who() {
-        return who;
+        return credential.identity();
     }
 
-    /** Lets the caller do that, too. Fails with Denied if the rules do not. */
-    public void demand(List<Demand> more) {
-        for (Demand each : more) {
-            if (!demands.contains(each)) {
-                if (!each.isMet(gate.rules(), who)) {
-                    throw gate.denied(
-                            who.principal(),
-                            from,
-                            new StreamException.Denied(
-                                    Outcome.NOT_APPLIED,
-                                    "%s may not %s; ask who runs the proxies for a rule"
-                                            .formatted(who.principal(), each)));
-                }
-                demands.add(each);
+    /**
+     * Authorizes operations. The request is ended if the caller loses one of these permissions later.
+     *
+     * @throws StreamException.Denied if the rules or the caller's ticket do not permit one of them
+     */
+    public void demand(List<Demand> demands) {
+        String ticketStream = credential.ticketStream();
+        for (Demand each : demands) {
+            if (granted.contains(each)) {
+                continue;
             }
+            if (ticketStream != null && !each.equals(Demand.of(Permission.READ, ticketStream))) {
+                throw denied(
+                        "this ticket only allows reading stream '%s'; send a bearer token".formatted(ticketStream));
+            }
+            if (!each.isMet(gate.rules(), who())) {
+                throw denied(
+                        "%s may not %s; ask an administrator for an access rule".formatted(who().principal(), each));
+            }
+            granted.add(each);
         }
     }
 
-    /** Ends the request if it would not be let in any more. What it has sent may have been done. */
-    void look(long nowMillis) {
-        if (!who.trusted() && who.endsMillis() <= nowMillis) { // no offence: others get a new token in time
-            close();
-            end.accept(new StreamException.Unavailable(
-                    Outcome.UNKNOWN, "the token has ended; begin again with a new one", null));
+    /**
+     * Issues a ticket with which the caller can read {@code stream}.
+     *
+     * @throws StreamException.Denied if the caller may not read it, or has itself sent a ticket
+     */
+    public Ticket issueTicket(String stream) {
+        if (credential.ticketStream() != null || who().trusted()) {
+            throw denied("a ticket can only be requested with a caller's bearer token or certificate");
+        }
+        demand(List.of(Demand.of(Permission.READ, stream)));
+        return gate.issueTicket(credential, stream);
+    }
+
+    private StreamException denied(String message) {
+        return gate.audited(who().principal(), from, new StreamException.Denied(Outcome.NOT_APPLIED, message));
+    }
+
+    /** Ends the request if it would no longer be admitted. What it has sent so far may have been applied. */
+    void recheck(long nowMillis) {
+        boolean expired = !who().trusted() && credential.hasExpired(nowMillis);
+        if (expired || !gate.hasTrustedKey(credential)) {
+            // Expiry and key rotation are routine: they are not audited, and clients retry with their new token.
+            if (gate.release(this)) {
+                String reason = expired ? "the token has expired" : "the key of the token is no longer trusted";
+                end.accept(new StreamException.Unavailable(Outcome.UNKNOWN, reason + "; retry with a new token", null));
+            }
             return;
         }
-        StreamException why = null;
-        if (!gate.rules().knows(who)) {
-            why = new StreamException.Unauthenticated(Outcome.UNKNOWN, Gate.REVOKED);
-        } else {
-            for (Demand each : demands) {
-                if (!each.isMet(gate.rules(), who)) {
-                    why = new StreamException.Denied(
-                            Outcome.UNKNOWN, "%s may no longer %s".formatted(who.principal(), each));
-                }
-            }
-        }
-        if (why != null) {
-            close();
-            end.accept(gate.denied(who.principal(), from, why));
+        StreamException denial = lostAccess();
+        if (denial != null && gate.release(this)) {
+            end.accept(gate.audited(who().principal(), from, denial));
         }
     }
 
-    /** The request is over. */
+    private @Nullable StreamException lostAccess() {
+        if (!gate.rules().knows(who())) {
+            return Gate.revoked(Outcome.UNKNOWN);
+        }
+        for (Demand each : granted) {
+            if (!each.isMet(gate.rules(), who())) {
+                return new StreamException.Denied(
+                        Outcome.UNKNOWN, "%s may no longer %s".formatted(who().principal(), each));
+            }
+        }
+        return null;
+    }
+
+    /** Marks the request as finished. Idempotent. */
     @Override
     public void close() {
-        gate.left(this);
+        gate.release(this);
     }
 }

@@ -5,28 +5,28 @@ import io.daybook.namespace.access.Permission;
 import io.daybook.namespace.access.StreamRules;
 
 /**
- * What somebody must be permitted for one request.
+ * A permission that an operation requires.
  *
- * @param permission to do what
- * @param stream with the stream of this name
- * @param below with all streams whose names begin like that instead
+ * @param stream the name of the stream, or a prefix of names
+ * @param below whether {@code stream} is a prefix, and the permission is required for all streams that have it
  */
 public record Demand(Permission permission, String stream, boolean below) {
 
+    /** Requires {@code permission} for one stream. */
     public static Demand of(Permission permission, String stream) {
         return new Demand(permission, stream, false);
     }
 
-    /** With all streams whose names begin with {@code beginning}. */
-    public static Demand ofAll(Permission permission, String beginning) {
-        return new Demand(permission, beginning, true);
+    /** Requires {@code permission} for all streams whose names start with {@code prefix}. */
+    public static Demand ofAll(Permission permission, String prefix) {
+        return new Demand(permission, prefix, true);
     }
 
     boolean isMet(StreamRules rules, Identity who) {
         return below ? rules.permitAll(who, permission, stream) : rules.permit(who, permission, stream);
     }
 
-    /** For messages. */
+    /** Returns a phrase for error messages, such as {@code read stream 'orders'}. */
     @Override
     public String toString() {
         String which = below && stream.isEmpty()

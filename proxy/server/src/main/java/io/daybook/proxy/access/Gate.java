@@ -2,219 +2,218 @@ package io.daybook.proxy.access;
 
 import io.daybook.base.audit.AuditLog;
 import io.daybook.base.config.Secret;
-import io.daybook.base.error.Check;
+import io.daybook.base.exec.Closing;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.Clock;
 import io.daybook.base.time.SystemClock;
+import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.access.Identity;
 import io.daybook.namespace.access.StreamRules;
-import io.daybook.proxy.token.Token;
 import io.daybook.proxy.token.TokenKey;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets in who may come. As long as a proxy is told of no way in which callers show who they are, it is open to all; with the first one nobody may do anything that no rule
- * permits. Safe from any thread.
- *
- * <p>Proxies show each other tokens that are signed with a key of the namespace, which stands in the metadata store.
+ * Authenticates requests, and ends those in flight whose callers have lost access. Authentication is off unless tokens
+ * or client certificates are configured. When it is on, everything that no rule permits is denied. Thread-safe.
  */
-public final class Gate {
-    /** Open to all. */
+public final class Gate implements AutoCloseable {
+    /** Has authentication off. */
     public static final Gate OPEN = new Gate(AccessConfig.NONE, false, SystemClock.INSTANCE);
 
     private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
-    private static final String BEARER = "Bearer ";
-    private static final String PROXIES = "daybook-proxies"; // the audience of their tokens
-    private static final Duration PROXY_TOKEN_LIFE = Duration.ofMinutes(5);
-    private static final int KNOWN_MAX = 10_000;
-    static final String REVOKED = "the token or certificate was revoked; ask who runs the proxies for another";
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
+
+    /** What needs the namespace's key from the metadata store. */
+    private record Keyed(NamespaceTokens tokens, Authenticator authenticator) {}
 
     private final AccessConfig config;
     private final boolean certificates;
     private final Clock clock;
-    private final AuditLog audit;
-    private final Set<Admission> open = ConcurrentHashMap.newKeySet();
-    private final Map<Secret, Identity> known =
-            new ConcurrentHashMap<>(); // since a signature costs a tenth of a millisecond
-    private volatile List<TokenKey> keys;
+    private final TrustedKeys keys;
+    private final AuditLog audit = new AuditLog();
+    private final Set<Admission> inFlight = ConcurrentHashMap.newKeySet();
+    private final List<Runnable> closers = new CopyOnWriteArrayList<>();
     private volatile StreamRules rules = StreamRules.NONE;
-    private volatile @Nullable TokenKey proxyKey;
-    private volatile @Nullable ProxyToken proxyToken; // the last one made
-
-    private record ProxyToken(Secret text, long freshUntilMillis) {}
+    private volatile @Nullable Keyed keyed;
 
     /**
-     * Reads the keys. Fails with IllegalArgumentException and a sentence if one cannot be used.
+     * Creates a gate that reads the key files now, and admits requests after {@link #start}.
      *
-     * @param certificates whether callers show certificates
+     * @param certificates whether callers can authenticate with TLS client certificates
+     * @throws IllegalArgumentException if a key file cannot be used
      */
     public Gate(AccessConfig config, boolean certificates, Clock clock) {
         this.config = config;
         this.certificates = certificates;
         this.clock = clock;
-        this.audit = new AuditLog();
-        this.keys = read(config);
+        this.keys = new TrustedKeys(config, clock);
     }
 
-    private static List<TokenKey> read(AccessConfig config) {
-        List<TokenKey> keys = config.keys().stream().map(TokenKey::read).toList();
-        for (int i = 0; i < keys.size(); i++) {
-            Check.argument(
-                    keys.get(i).checks(),
-                    "%s is the private key, with which tokens are made; give proxies the public one",
-                    config.keys().get(i));
-        }
-        return keys;
-    }
-
-    /** Whether callers must show who they are. */
+    /** Returns whether callers must authenticate. */
     public boolean guards() {
-        return certificates || !config.keys().isEmpty();
+        return certificates || config.acceptsTokens();
     }
 
-    // ---- what changes
-
-    /** Reads the keys again; those of before count if one cannot be used. */
-    public void reload() {
-        try {
-            List<TokenKey> now = read(config);
-            keys = now;
-        } catch (IllegalArgumentException unusable) {
-            LOG.warn("the keys of before still count: {}", unusable.getMessage());
+    /**
+     * Starts to follow the rules in {@code store} and the token keys. It does not wait for an identity provider.
+     *
+     * @return completes when requests can be admitted; fails if the metadata store cannot be read
+     */
+    public CompletableFuture<Void> start(AccessStore store) {
+        if (!guards()) {
+            return CompletableFuture.completedFuture(null);
         }
-        known.clear();
+        keys.start();
+        closers.add(keys::close);
+        // A thread of its own, so that tokens expire on time even while a key file is slow to read.
+        ThreadLoop loop = ThreadLoop.start("db-access", SystemClock.INSTANCE);
+        PeriodicTask rechecks = new PeriodicTask(loop, "checking open requests", RECHECK_INTERVAL, () -> {
+            recheck();
+            return loop.completed(true);
+        });
+        rechecks.start(RECHECK_INTERVAL);
+        closers.addAll(List.of(rechecks::close, loop::close));
+        return store.proxyKey(TokenKey.newSecret())
+                .thenCompose(secret -> store.follow(this::useRules).thenAccept(watch -> {
+                    closers.add(() -> closeWatch(watch));
+                    useProxyKey(secret);
+                }));
     }
 
-    /** These count from now on, also for requests that are being served. */
-    public void use(StreamRules next) {
+    /** Applies new rules, also to requests in flight. */
+    void useRules(StreamRules next) {
         rules = next;
-        look();
+        recheck();
     }
 
-    /** Signs what proxies ask of each other. */
-    public void useProxyKey(byte[] key) {
-        proxyKey = TokenKey.secret(key);
+    void useProxyKey(byte[] secret) {
+        NamespaceTokens tokens = new NamespaceTokens(secret);
+        keyed = new Keyed(tokens, new Authenticator(config, keys, tokens, clock));
     }
 
-    /** Ends requests whose callers may no longer do what they do; to be called every second, since tokens end. */
-    public void look() {
+    /** Ends the requests in flight that would no longer be admitted. */
+    void recheck() {
         long now = clock.millis();
-        for (Admission each : open) {
+        for (Admission each : inFlight) {
             try {
-                each.look(now);
-            } catch (RuntimeException
-                    | Error failed) { // of one request, after which the others are still to be looked at
-                LOG.error("a request that may no longer go on could not be ended", failed);
+                each.recheck(now);
+            } catch (RuntimeException | Error failure) {
+                LOG.error("cannot end a request whose caller has lost access", failure);
             }
         }
+    }
+
+    /**
+     * Downloads the identity provider's keys if {@code authorization} needs one that is not known yet. An adapter waits
+     * for this before {@link #admit}, so that the first token of a new key is accepted.
+     *
+     * @return completes normally, on any thread; usually it is already complete
+     */
+    public CompletableFuture<Void> awaitKeys(@Nullable String authorization) {
+        Keyed ready = keyed;
+        return ready != null && config.downloadsKeys() && ready.authenticator().needsNewerKeys(authorization)
+                ? keys.requestDownload()
+                : CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Authenticates a request. Its operations are then authorized with {@link Admission#demand}.
+     *
+     * @param authorization the Authorization header, or null
+     * @param certified the identity in the connection's client certificate, or null
+     * @param from the caller's address, for the audit log
+     * @param end called at most once, on any thread, when the caller loses access
+     * @throws StreamException.Unauthenticated if the caller has no valid credential
+     * @throws StreamException.Unavailable if the proxy cannot verify the credential at the moment
+     */
+    public Admission admit(
+            @Nullable String authorization, @Nullable Identity certified, String from, Consumer<StreamException> end) {
+        Authenticator authenticator = keyed().authenticator();
+        Credential credential;
+        try {
+            credential = authorization == null && certified != null
+                    ? new Credential(certified, null, null)
+                    : authenticator.authenticate(authorization);
+        } catch (StreamException.Unauthenticated rejected) {
+            throw audited("?", from, rejected);
+        }
+        if (!rules.knows(credential.identity())) {
+            throw audited(credential.identity().principal(), from, revoked(Outcome.NOT_APPLIED));
+        }
+        Admission admission = new Admission(this, credential, from, end);
+        inFlight.add(admission);
+        return admission;
+    }
+
+    /** Returns the token with which this proxy authenticates to others, or null if it needs none. */
+    public @Nullable Secret proxyToken() {
+        Keyed ready = keyed;
+        return ready == null ? null : ready.tokens().proxyToken(clock.millis());
+    }
+
+    private Keyed keyed() {
+        Keyed ready = keyed;
+        if (ready == null) {
+            throw new StreamException.Unavailable(Outcome.NOT_APPLIED, "this proxy is starting; retry shortly", null);
+        }
+        return ready;
+    }
+
+    static StreamException revoked(Outcome outcome) {
+        return new StreamException.Unauthenticated(
+                outcome, "the token or certificate was revoked; ask an administrator for a new one");
+    }
+
+    boolean hasTrustedKey(Credential credential) {
+        return keyed().authenticator().hasTrustedKey(credential);
+    }
+
+    Ticket issueTicket(Credential caller, String stream) {
+        return keyed().tokens().issueTicket(caller, stream, config.ticketLife(), clock.millis());
     }
 
     StreamRules rules() {
         return rules;
     }
 
-    // ---- requests
+    TrustedKeys keys() {
+        return keys;
+    }
 
-    /**
-     * Lets a request in; what it wants to do is {@linkplain Admission#demand demanded} then. Fails with Unauthenticated if its caller has not shown who he is.
-     *
-     * @param authorization the header of that name, or null
-     * @param certified whom the certificate of the connection names, or null
-     * @param from where the request comes from, for the log
-     * @param end ends the request, at most once, when its caller may no longer do what he does
-     */
-    public Admission admit(
-            @Nullable String authorization, @Nullable Identity certified, String from, Consumer<StreamException> end) {
-        if (proxyKey == null) { // nor are there rules
-            throw new StreamException.Unavailable(
-                    Outcome.NOT_APPLIED, "this proxy is starting; ask again in a moment", null);
-        }
-        Admission admission;
+    /** Returns whether the request was still in flight. */
+    boolean release(Admission admission) {
+        return inFlight.remove(admission);
+    }
+
+    /** Writes a denial to the audit log, and returns it. */
+    StreamException audited(String principal, String from, StreamException denial) {
+        audit.denied(principal, from, String.valueOf(denial.getMessage()), clock.nanos());
+        return denial;
+    }
+
+    /** Stops following rules and keys. */
+    @Override
+    public void close() {
+        new Closing("access control", closers).close();
+    }
+
+    private static void closeWatch(AutoCloseable watch) {
         try {
-            admission = new Admission(this, identify(authorization, certified), from, end);
-        } catch (StreamException refused) {
-            throw denied("?", from, refused);
+            watch.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot stop watching the access rules", e);
         }
-        open.add(admission);
-        return admission;
-    }
-
-    private Identity identify(@Nullable String authorization, @Nullable Identity certified) {
-        if (authorization == null && certified != null) {
-            return counting(certified);
-        }
-        if (authorization == null || !authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-            throw new StreamException.Unauthenticated(
-                    Outcome.NOT_APPLIED, "this proxy wants to know who asks: send 'Authorization: Bearer' and a token");
-        }
-        Secret text = Secret.of(authorization.substring(BEARER.length()).strip());
-        Identity who = known.get(text);
-        if (who == null) {
-            who = identify(text);
-            if (known.size() >= KNOWN_MAX) {
-                known.clear();
-            }
-            known.put(text, who);
-        } else if (who.endsMillis() <= clock.millis()) {
-            known.remove(text);
-            return identify(text); // which says that it has ended
-        }
-        return counting(who);
-    }
-
-    private Identity counting(Identity who) {
-        if (!rules.knows(who)) {
-            throw new StreamException.Unauthenticated(Outcome.NOT_APPLIED, REVOKED);
-        }
-        return who;
-    }
-
-    private Identity identify(Secret text) {
-        TokenKey ofProxies = proxyKey;
-        if (ofProxies != null) {
-            try {
-                Token token = Token.check(text, List.of(ofProxies), PROXIES, PROXY_TOKEN_LIFE, clock.millis());
-                return new Identity(token.principal(), token.id(), token.issuedMillis(), token.endsMillis(), true);
-            } catch (StreamException.Unauthenticated ofSomebodyElse) {
-                // a caller's own
-            }
-        }
-        Token token = Token.check(text, keys, config.audience(), config.lifeMax(), clock.millis());
-        return new Identity(token.principal(), token.id(), token.issuedMillis(), token.endsMillis(), false);
-    }
-
-    /** With what this proxy shows others that it is one; null while it does not have to. */
-    public @Nullable Secret proxyToken() {
-        TokenKey key = proxyKey;
-        if (key == null) {
-            return null;
-        }
-        long now = clock.millis();
-        ProxyToken last = proxyToken;
-        if (last == null || last.freshUntilMillis() <= now) {
-            Token token = new Token("", "proxy", PROXIES, now, now + PROXY_TOKEN_LIFE.toMillis());
-            last = new ProxyToken(token.signed(key), now + PROXY_TOKEN_LIFE.toMillis() / 2);
-            proxyToken = last;
-        }
-        return last.text();
-    }
-
-    void left(Admission admission) {
-        open.remove(admission);
-    }
-
-    /** Notes the refusal, and returns it. */
-    StreamException denied(String principal, String from, StreamException why) {
-        audit.denied(principal, from, String.valueOf(why.getMessage()), clock.nanos());
-        return why;
     }
 }

@@ -1,7 +1,9 @@
 /**
- * The guard of a proxy: {@link io.daybook.proxy.access.Gate} finds out who asks, lets him do what the rules permit, and ends what he has open when they no longer do.
+ * Authentication and authorization of a proxy's callers, without transport types.
  *
- * <p>Read {@link io.daybook.proxy.access.Demand}, then {@link io.daybook.proxy.access.Admission}. What each request demands stands beside its service.
+ * <p>{@link io.daybook.proxy.access.Gate} admits a request. Its {@link io.daybook.proxy.access.Admission} checks each
+ * {@link io.daybook.proxy.access.Demand} against the access rules, and ends the request when the caller's credential
+ * expires or is revoked.
  */
 @NullMarked
 package io.daybook.proxy.access;

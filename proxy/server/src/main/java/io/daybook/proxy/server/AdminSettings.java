@@ -4,7 +4,6 @@ import io.daybook.base.config.ConfigSection;
 import io.daybook.base.seam.HostPort;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,10 +35,7 @@ public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> n
         String host = section.text("bind", LOOPBACK);
         HostPort bind = new HostPort(host.isEmpty() ? LOOPBACK : host, port);
         String folder = section.text("folder", "");
-        List<String> names = Arrays.stream(section.text("names", "").split(",", -1))
-                .map(String::strip)
-                .filter(name -> !name.isEmpty())
-                .toList();
+        List<String> names = section.texts("names");
         try {
             return new AdminSettings(bind, folder.isEmpty() ? null : Path.of(folder), names);
         } catch (InvalidPathException noPath) {

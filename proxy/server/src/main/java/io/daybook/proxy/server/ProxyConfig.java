@@ -5,6 +5,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.owned.Limits;
+import io.netty.handler.ssl.ClientAuth;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -13,17 +14,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a proxy runs.
+ * The settings of a proxy: section {@code proxy}.
  *
- * @param bind where to listen; port 0 takes any free one
- * @param advertised the host name under which other processes find it
- * @param limits how long streams stay with this proxy, and how fast they may grow
- * @param access which tokens callers show
- * @param tls how connections are encrypted
- * @param admin where operators are answered
+ * @param bind the address to listen on; port 0 selects a free port
+ * @param advertised the host under which other processes reach the proxy
+ * @param limits the idle timeout and the rate limits of streams
+ * @param access which tokens the proxy accepts
+ * @param tls the encryption of connections
+ * @param admin the admin server
+ * @param origins the accepted host names and CORS origins
  */
 public record ProxyConfig(
-        HostPort bind, String advertised, Limits limits, AccessConfig access, ServerTls tls, AdminSettings admin) {
+        HostPort bind,
+        String advertised,
+        Limits limits,
+        AccessConfig access,
+        ServerTls tls,
+        AdminSettings admin,
+        OriginConfig origins) {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyConfig.class);
     private static final int PORT = 3180;
     static final Set<String> ANY_HOST = Set.of("0.0.0.0", "::", "[::]");
@@ -35,7 +43,19 @@ public record ProxyConfig(
             Limits.idle(Duration.ofMinutes(10)),
             AccessConfig.NONE,
             ServerTls.OFF,
-            AdminSettings.DEFAULT);
+            AdminSettings.DEFAULT,
+            OriginConfig.DEFAULT);
+
+    /**
+     * Creates a configuration without additional hosts or CORS origins.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
+    public ProxyConfig(
+            HostPort bind, String advertised, Limits limits, AccessConfig access, ServerTls tls, AdminSettings admin) {
+        this(bind, advertised, limits, access, tls, admin, OriginConfig.DEFAULT);
+    }
 
     /**
      * Creates a configuration without authentication or TLS.
@@ -70,7 +90,7 @@ public record ProxyConfig(
         if (!plaintext && !tls.on() && !new HostPort(bind, PORT).isLoopback()) {
             section.problem(
                     "bind",
-                    "is %s, where others could listen in; set proxy.tls.certificate (docs/proxy.md), or allow it with unsafe-plaintext"
+                    "is %s, where others could listen in; set proxy.tls.certificate (docs/proxy-access.md), or allow it with unsafe-plaintext"
                             .formatted(bind));
         }
         AdminSettings admin = AdminSettings.from(section.section("admin"));
@@ -88,6 +108,11 @@ public record ProxyConfig(
                     "proxy.advertised is '{}', which is no host: other proxies cannot reach this one; set it to a name or an address without a port",
                     advertised);
         }
+        OriginConfig origins = OriginConfig.from(section);
+        if (origins.corsOrigins().contains(OriginConfig.ANY) && tls.clients() != ClientAuth.NONE) {
+            section.problem(
+                    "cors.origins", "is *, so any web page could use a browser's client certificate; list the origins");
+        }
         return new ProxyConfig(
                 new HostPort(bind.isEmpty() ? "127.0.0.1" : bind, section.integer("port", PORT, 0, 65_535)),
                 advertised,
@@ -102,10 +127,11 @@ public record ProxyConfig(
                         rate(section, "caller-rate")),
                 AccessConfig.from(section.section("tokens")),
                 tls,
-                admin);
+                admin,
+                origins);
     }
 
-    /** Its name, or {@code otherwise} if it has none. */
+    /** Returns the host name of this machine, or {@code otherwise} if it has none. */
     private static String thisMachine(String otherwise) {
         try {
             return InetAddress.getLocalHost().getHostName();
@@ -122,29 +148,25 @@ public record ProxyConfig(
     }
 
     public ProxyConfig withPort(int next) {
-        return new ProxyConfig(new HostPort(bind.host(), next), advertised, limits, access, tls, admin);
+        return toBuilder().bind(new HostPort(bind.host(), next)).build();
     }
 
     public ProxyConfig withAccess(AccessConfig next) {
-        return new ProxyConfig(bind, advertised, limits, next, tls, admin);
+        return toBuilder().access(next).build();
     }
 
     public ProxyConfig withTls(ServerTls next) {
-        return new ProxyConfig(bind, advertised, limits, access, next, admin);
+        return toBuilder().tls(next).build();
     }
 
     public ProxyConfig withAdmin(AdminSettings next) {
-        return new ProxyConfig(bind, advertised, limits, access, tls, next);
+        return toBuilder().admin(next).build();
     }
 
     public ProxyConfig withIdleRelease(Duration next) {
-        return new ProxyConfig(
-                bind,
-                advertised,
-                new Limits(next, limits.streamRate(), limits.totalRate(), limits.callerRate()),
-                access,
-                tls,
-                admin);
+        return toBuilder()
+                .limits(new Limits(next, limits.streamRate(), limits.totalRate(), limits.callerRate()))
+                .build();
     }
 
     /** Returns a builder that starts from {@link #DEFAULT}. */
@@ -165,6 +187,7 @@ public record ProxyConfig(
         private AccessConfig access;
         private ServerTls tls;
         private AdminSettings admin;
+        private OriginConfig origins;
 
         private Builder(ProxyConfig from) {
             bind = from.bind;
@@ -173,6 +196,7 @@ public record ProxyConfig(
             access = from.access;
             tls = from.tls;
             admin = from.admin;
+            origins = from.origins;
         }
 
         /** Sets the address to listen on; port 0 selects a free port. */
@@ -211,9 +235,15 @@ public record ProxyConfig(
             return this;
         }
 
+        /** Sets the accepted host names and CORS origins. */
+        public Builder origins(OriginConfig origins) {
+            this.origins = origins;
+            return this;
+        }
+
         /** Returns the configuration. The builder can be used again. */
         public ProxyConfig build() {
-            return new ProxyConfig(bind, advertised, limits, access, tls, admin);
+            return new ProxyConfig(bind, advertised, limits, access, tls, admin, origins);
         }
     }
 }

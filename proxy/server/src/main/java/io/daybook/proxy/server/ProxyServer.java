@@ -2,7 +2,6 @@ package io.daybook.proxy.server;
 
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.util.BlockingTaskExecutor;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -33,20 +32,18 @@ import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.peer.ProxyCalls;
-import io.daybook.proxy.token.TokenKey;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
+import io.daybook.proxy.wire.TokenFile;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.handler.ssl.ClientAuth;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -60,8 +57,7 @@ public final class ProxyServer implements AutoCloseable {
     private static final Duration QUIET = Duration.ofMillis(50);
     private static final Duration DRAINED_MAX = Duration.ofSeconds(20); // what is left then is given back
     private static final Duration ENDING_MAX = Duration.ofSeconds(2);
-    private static final long LOOK_MILLIS = 1_000; // for tokens that have ended
-    private static final long RELOAD_MILLIS = 5_000; // of keys
+    private static final int HEADER_BYTES_MAX = TokenFile.TOKEN_LENGTH_MAX + (16 << 10);
     private static final int REQUEST_BYTES_MAX = 8 << 20;
     private static final int CONNECTIONS_MAX = 10_000;
 
@@ -72,7 +68,6 @@ public final class ProxyServer implements AutoCloseable {
     private final Gate gate;
     private final ProxyLinks links; // to other proxies
     private final ProxyCalls proxies;
-    private final List<AutoCloseable> watches = new CopyOnWriteArrayList<>();
     private volatile @Nullable Serving serving;
     private volatile @Nullable HttpApi api;
     private volatile @Nullable RequestMetrics requests;
@@ -106,13 +101,18 @@ public final class ProxyServer implements AutoCloseable {
                 .idleTimeout(SILENCE_MAX)
                 .pingInterval(PING)
                 .maxRequestLength(REQUEST_BYTES_MAX)
+                .http1MaxHeaderSize(HEADER_BYTES_MAX)
+                .http2MaxHeaderListSize(HEADER_BYTES_MAX)
                 .maxNumConnections(CONNECTIONS_MAX)
                 .gracefulShutdownTimeout(QUIET, ENDING_MAX) // for requests that are being answered
                 .disableServerHeader()
                 .errorHandler((context, cause) -> Problems.of(cause))
                 .service(calls, next -> next.decorate(ProxyServer::withoutEnd))
                 .serviceUnder("/", this::answer)
-                .decorator(this::visit);
+                // The last decorator runs first.
+                .decorator(new CredentialFilter(gate))
+                .decorator(new OriginFilter(config))
+                .decorator(this::measure);
         HeadLimit.set(builder, HEADERS_MAX);
         InetSocketAddress where = new InetSocketAddress(bind.host(), bind.port());
         if (tls == null) {
@@ -164,9 +164,16 @@ public final class ProxyServer implements AutoCloseable {
 
     /** As the other; the console shows bookies and ledgers, too, which {@code cluster} answers for. It is closed with this. */
     public HostPort openAdmin(Metrics meters, @Nullable ClusterApi cluster) {
-        ProxyAdmin opened = ProxyAdmin.open(config.admin(), config.advertised(), meters, cluster, gate.guards());
-        admin = opened;
-        return opened.address();
+        try {
+            ProxyAdmin opened = ProxyAdmin.open(config.admin(), config.advertised(), meters, cluster, gate.guards());
+            admin = opened;
+            return opened.address();
+        } catch (RuntimeException failure) {
+            if (cluster != null) {
+                cluster.close();
+            }
+            throw failure;
+        }
     }
 
     /**
@@ -185,27 +192,7 @@ public final class ProxyServer implements AutoCloseable {
      * @return completes when the rules are known and requests are answered; fails with Unavailable if they cannot be read
      */
     public CompletableFuture<Void> serve(Namespace streams, Loop loop, AccessStore access) {
-        if (!gate.guards()) {
-            begin(streams, loop);
-            return CompletableFuture.completedFuture(null);
-        }
-        return access.proxyKey(TokenKey.newSecret())
-                .thenCompose(key -> {
-                    gate.useProxyKey(key);
-                    return access.follow(gate::use);
-                })
-                .thenAccept(watch -> {
-                    watches.add(watch);
-                    // A thread for each: tokens end in time also while keys are slow to read
-                    BlockingTaskExecutor timers = BlockingTaskExecutor.builder()
-                            .numThreads(2)
-                            .threadNamePrefix("db-access")
-                            .build();
-                    timers.scheduleWithFixedDelay(gate::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
-                    timers.scheduleWithFixedDelay(gate::reload, RELOAD_MILLIS, RELOAD_MILLIS, TimeUnit.MILLISECONDS);
-                    watches.add(timers::shutdown);
-                    begin(streams, loop);
-                });
+        return gate.start(access).thenRun(() -> begin(streams, loop));
     }
 
     private void begin(Namespace streams, Loop loop) {
@@ -245,13 +232,13 @@ public final class ProxyServer implements AutoCloseable {
                 Outcome.NOT_APPLIED, "this proxy is starting; ask again in a moment", null);
     }
 
-    private HttpResponse visit(HttpService next, ServiceRequestContext context, HttpRequest request) throws Exception {
+    private HttpResponse measure(HttpService next, ServiceRequestContext context, HttpRequest request)
+            throws Exception {
         RequestMetrics meters = requests;
         if (meters != null) {
             meters.begins(context, request);
         }
-        HttpResponse refused = Visitors.refusal(request, config.bind());
-        return refused == null ? next.serve(context, request) : refused;
+        return next.serve(context, request);
     }
 
     /** Sessions last as long as their callers like. */
@@ -281,7 +268,7 @@ public final class ProxyServer implements AutoCloseable {
                     .join();
             last.owned().close();
         }
-        watches.forEach(ProxyServer::end);
+        gate.close();
         ProxyAdmin operators = admin;
         if (operators != null) {
             operators.close();
@@ -291,13 +278,5 @@ public final class ProxyServer implements AutoCloseable {
             last.namespace().close();
         }
         links.close();
-    }
-
-    private static void end(AutoCloseable watch) {
-        try {
-            watch.close();
-        } catch (Exception impossible) { // it only stops looking
-            throw new IllegalStateException(impossible);
-        }
     }
 }

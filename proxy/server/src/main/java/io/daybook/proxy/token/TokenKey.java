@@ -1,217 +1,268 @@
 package io.daybook.proxy.token;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.JWSVerifier;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.MACVerifier;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.util.Base64URL;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
 import io.daybook.base.config.Secret;
 import io.daybook.base.error.Check;
-import io.daybook.base.error.FileReason;
-import java.io.IOException;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.Key;
-import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.Signature;
 import java.security.interfaces.ECKey;
+import java.security.interfaces.ECPrivateKey;
+import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAKey;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.security.spec.X509EncodedKeySpec;
+import java.security.interfaces.RSAPublicKey;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Objects;
 import javax.crypto.Mac;
+import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A key for tokens: a private one signs them, the public one of that pair checks them, and a secret that both sides have does both. Safe from any thread.
- *
- * <p>In a file a pair stands as PEM, a secret as base64.
+ * A key for tokens, with the algorithms that it may be used for. A private key signs, a public key verifies, and an
+ * HMAC secret does both. Immutable.
  */
 public final class TokenKey {
-    private static final int SECRET_BYTES = 32;
+    private static final int SECRET_BYTES_MIN = 32;
     private static final int RSA_BITS_MIN = 2_048;
-    private static final Pattern PEM =
-            Pattern.compile("-----BEGIN (PUBLIC|PRIVATE) KEY-----([A-Za-z0-9+/=\\s]+)-----END \\1 KEY-----");
+    private static final List<JWSAlgorithm> HMAC = List.of(JWSAlgorithm.HS256, JWSAlgorithm.HS384, JWSAlgorithm.HS512);
+    private static final List<JWSAlgorithm> RSA = List.of(
+            JWSAlgorithm.RS256,
+            JWSAlgorithm.RS384,
+            JWSAlgorithm.RS512,
+            JWSAlgorithm.PS256,
+            JWSAlgorithm.PS384,
+            JWSAlgorithm.PS512);
 
     private final Key key;
-    private final String algorithm; // as tokens name it
-    private final String signature; // as the JDK names it
+    private final @Nullable String id;
 
-    private TokenKey(Key key) {
-        this.key = key;
-        if (key instanceof SecretKeySpec) {
-            this.algorithm = "HS256";
-            this.signature = "HmacSHA256";
-        } else if (key instanceof ECKey curve) {
-            Check.argument(
-                    curve.getParams().getCurve().getField().getFieldSize() == 256,
-                    "an elliptic key for tokens is of the curve P-256");
-            this.algorithm = "ES256";
-            this.signature = "SHA256withECDSAinP1363Format";
-        } else if (key instanceof RSAKey rsa) {
-            BigInteger modulus = rsa.getModulus();
-            Check.argument(
-                    modulus.bitLength() >= RSA_BITS_MIN,
-                    "an RSA key for tokens has %s bits or more, not %s",
-                    RSA_BITS_MIN,
-                    modulus.bitLength());
-            this.algorithm = "RS256";
-            this.signature = "SHA256withRSA";
-        } else {
-            this.algorithm = "EdDSA";
-            this.signature = "Ed25519";
-        }
-    }
+    /** The first one is used for signing. */
+    private final List<JWSAlgorithm> algorithms;
 
-    /** A secret of 32 bytes or more. */
-    public static TokenKey secret(byte[] bytes) {
-        Check.argument(bytes.length >= SECRET_BYTES, "a secret for tokens has %s bytes or more", SECRET_BYTES);
-        return new TokenKey(new SecretKeySpec(bytes, "HmacSHA256"));
-    }
-
-    /** Reads a key file. Fails with a sentence that names the file and shows nothing of it. */
-    public static TokenKey read(Path file) {
-        try {
-            String text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
-            Matcher pem = PEM.matcher(text);
-            if (pem.matches()) {
-                byte[] bytes = Base64.getMimeDecoder().decode(pem.group(2));
-                boolean hidden = pem.group(1).equals("PRIVATE");
-                if (hidden) {
-                    Secret.checkPrivate(file);
-                }
-                return new TokenKey(hidden ? privateKey(bytes) : publicKey(bytes));
-            }
-            Secret.checkPrivate(file);
-            return secret(Base64.getDecoder().decode(text));
-        } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    "the key for tokens cannot be read from %s: %s".formatted(file, FileReason.of(e)), e);
-        } catch (GeneralSecurityException | IllegalArgumentException malformed) {
-            // the cause may quote the key
-            throw new IllegalArgumentException(
-                    "%s holds no key for tokens that can be used%s; make one with 'daybook access key'"
-                            .formatted(
-                                    file,
-                                    malformed.getMessage() != null
-                                                    && malformed.getMessage().contains("key for tokens")
-                                            ? ": " + malformed.getMessage()
-                                            : ""));
-        }
-    }
-
-    private static PublicKey publicKey(byte[] bytes) throws GeneralSecurityException {
-        for (String kind : List.of("Ed25519", "EC", "RSA")) {
-            try {
-                return KeyFactory.getInstance(kind).generatePublic(new X509EncodedKeySpec(bytes));
-            } catch (GeneralSecurityException another) {
-                continue; // a key says of which kind it is, but the JDK asks for it
-            }
-        }
-        throw new GeneralSecurityException("unknown kind");
-    }
-
-    private static PrivateKey privateKey(byte[] bytes) throws GeneralSecurityException {
-        for (String kind : List.of("Ed25519", "EC", "RSA")) {
-            try {
-                return KeyFactory.getInstance(kind).generatePrivate(new PKCS8EncodedKeySpec(bytes));
-            } catch (GeneralSecurityException another) {
-                continue; // as above
-            }
-        }
-        throw new GeneralSecurityException("unknown kind");
-    }
+    private final @Nullable JWSVerifier verifier;
+    private final String fingerprint;
 
     /**
-     * A new pair of keys, as text for two files.
+     * Creates a key.
      *
-     * @param hidden signs tokens
-     * @param shown checks them
+     * @param id the {@code kid} of a JWK, or null
+     * @param algorithm the {@code alg} of a JWK, or null to allow all algorithms that suit the key
+     * @throws UnusableKeyException if the key is too weak, of an unsupported type, or does not suit {@code algorithm}
      */
-    public record Pair(Secret hidden, String shown) {}
+    TokenKey(Key key, @Nullable String id, @Nullable String algorithm) {
+        List<JWSAlgorithm> suitable = suitableAlgorithms(key);
+        if (algorithm != null && !suitable.contains(JWSAlgorithm.parse(algorithm))) {
+            throw new UnusableKeyException("its alg is not one of " + suitable);
+        }
+        this.key = key;
+        this.id = id;
+        this.algorithms =
+                algorithm == null || key instanceof EdECKey ? suitable : List.of(JWSAlgorithm.parse(algorithm));
+        this.verifier = key instanceof PrivateKey ? null : verifier(key);
+        this.fingerprint = fingerprint(key);
+    }
 
-    public static Pair newPair() {
+    /** Returns an HMAC key. The secret must have at least 32 bytes. */
+    public static TokenKey secret(byte[] bytes) {
+        return new TokenKey(hmacKey(bytes), null, null);
+    }
+
+    static SecretKey hmacKey(byte[] bytes) {
+        if (bytes.length < SECRET_BYTES_MIN) {
+            throw new UnusableKeyException("a secret must have at least %d bytes".formatted(SECRET_BYTES_MIN));
+        }
+        return new SecretKeySpec(bytes, "HmacSHA256");
+    }
+
+    /** Returns an HMAC key derived from {@code secret}. Keys for different purposes reject each other's tokens. */
+    public static TokenKey derive(byte[] secret, String purpose) {
         try {
-            KeyPair pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
-            return new Pair(
-                    Secret.of(pem("PRIVATE", pair.getPrivate().getEncoded())),
-                    pem("PUBLIC", pair.getPublic().getEncoded()));
-        } catch (GeneralSecurityException impossible) { // every JDK has it
-            throw new IllegalStateException(impossible);
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(hmacKey(secret));
+            return secret(mac.doFinal(purpose.getBytes(StandardCharsets.UTF_8)));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK has no HmacSHA256", e);
         }
     }
 
-    private static String pem(String kind, byte[] bytes) {
-        return "-----BEGIN %s KEY-----%n%s%n-----END %s KEY-----%n"
-                .formatted(kind, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes), kind);
-    }
-
-    /** A new secret. */
+    /** Generates a random HMAC secret. */
     public static byte[] newSecret() {
-        byte[] bytes = new byte[SECRET_BYTES];
+        byte[] bytes = new byte[SECRET_BYTES_MIN];
         new SecureRandom().nextBytes(bytes);
         return bytes;
     }
 
-    /** What stands as {@code alg} in tokens of this key. */
-    String algorithm() {
-        return algorithm;
+    /** A key pair in PEM format. */
+    public record Pair(Secret privateKey, String publicKey) {}
+
+    /** Generates an Ed25519 key pair. */
+    public static Pair newPair() {
+        try {
+            KeyPair pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
+            return new Pair(Secret.of(pem("PRIVATE", pair.getPrivate())), pem("PUBLIC", pair.getPublic()));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK has no Ed25519", e);
+        }
     }
 
-    /** Whether it makes tokens. */
+    private static String pem(String kind, Key key) {
+        String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(key.getEncoded());
+        return "-----BEGIN %s KEY-----%n%s%n-----END %s KEY-----%n".formatted(kind, body, kind);
+    }
+
+    private static List<JWSAlgorithm> suitableAlgorithms(Key key) {
+        if (key instanceof SecretKey) {
+            // RFC 7518, 3.2: the secret is at least as long as the hash.
+            int bytes = key.getEncoded().length;
+            return HMAC.subList(0, bytes >= 64 ? 3 : bytes >= 48 ? 2 : 1);
+        }
+        if (key instanceof RSAKey rsa) {
+            int bits = rsa.getModulus().bitLength();
+            if (bits < RSA_BITS_MIN) {
+                throw new UnusableKeyException(
+                        "an RSA key must have at least %d bits, not %d".formatted(RSA_BITS_MIN, bits));
+            }
+            return RSA;
+        }
+        if (key instanceof ECKey ec) {
+            Curve curve = Curve.forECParameterSpec(ec.getParams());
+            if (Curve.P_256.equals(curve)) {
+                return List.of(JWSAlgorithm.ES256);
+            } else if (Curve.P_384.equals(curve)) {
+                return List.of(JWSAlgorithm.ES384);
+            } else if (Curve.P_521.equals(curve)) {
+                return List.of(JWSAlgorithm.ES512);
+            }
+        }
+        if (key instanceof EdECKey edwards && edwards.getParams().getName().equals("Ed25519")) {
+            return Ed25519Signatures.ALGORITHMS;
+        }
+        throw UnusableKeyException.unsupportedType();
+    }
+
+    private static JWSVerifier verifier(Key key) {
+        try {
+            if (key instanceof SecretKey) {
+                return new MACVerifier(key.getEncoded());
+            } else if (key instanceof RSAPublicKey rsa) {
+                return new RSASSAVerifier(rsa);
+            } else if (key instanceof ECPublicKey ec) {
+                return new ECDSAVerifier(ec);
+            }
+            return new Ed25519Signatures(key);
+        } catch (JOSEException invalid) {
+            throw new UnusableKeyException("its parameters are invalid");
+        }
+    }
+
+    private JWSSigner signer() throws JOSEException {
+        if (key instanceof SecretKey) {
+            return new MACSigner(key.getEncoded());
+        } else if (key instanceof RSAKey) {
+            return new RSASSASigner((PrivateKey) key);
+        } else if (key instanceof ECPrivateKey ec) {
+            return new ECDSASigner(ec);
+        }
+        return new Ed25519Signatures(key);
+    }
+
+    private static String fingerprint(Key key) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
+            return Base64URL.encode(Arrays.copyOf(digest, 16)).toString();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK has no SHA-256", e);
+        }
+    }
+
+    /** Returns a digest of the key material, which is the same on every proxy and for every file format. */
+    public String fingerprint() {
+        return fingerprint;
+    }
+
+    /** Returns whether the key can sign tokens, and must therefore be kept secret. */
     public boolean signs() {
         return !(key instanceof PublicKey);
     }
 
-    /** Whether it tells genuine tokens from others. */
-    public boolean checks() {
-        return !(key instanceof PrivateKey);
+    /** Returns whether the key can verify tokens. */
+    public boolean verifies() {
+        return verifier != null;
     }
 
-    byte[] sign(byte[] data) {
-        Check.argument(signs(), "a public key for tokens signs none; use the private one");
+    @Nullable
+    String id() {
+        return id;
+    }
+
+    boolean allows(JWSAlgorithm algorithm) {
+        return algorithms.contains(algorithm);
+    }
+
+    Secret sign(JWTClaimsSet claims) {
+        Check.argument(signs(), "a public key cannot sign tokens; use the private one");
+        JWSHeader header = new JWSHeader.Builder(algorithms.get(0))
+                .type(JOSEObjectType.JWT)
+                .keyID(id)
+                .build();
+        SignedJWT token = new SignedJWT(header, claims);
         try {
-            if (key instanceof PrivateKey hidden) {
-                Signature signing = Signature.getInstance(signature);
-                signing.initSign(hidden);
-                signing.update(data);
-                return signing.sign();
-            }
-            return mac(data);
-        } catch (GeneralSecurityException impossible) { // the key fits
-            throw new IllegalStateException(impossible);
+            token.sign(signer());
+        } catch (JOSEException e) {
+            throw new IllegalArgumentException("the key cannot sign with " + header.getAlgorithm(), e);
         }
+        return Secret.of(token.serialize());
     }
 
-    boolean verifies(byte[] data, byte[] signed) {
+    /** Returns whether {@code token} has a valid signature of this key, with an algorithm that the key allows. */
+    boolean hasSigned(SignedJWT token) {
         try {
-            if (key instanceof PublicKey shown) {
-                Signature checking = Signature.getInstance(signature);
-                checking.initVerify(shown);
-                checking.update(data);
-                return checking.verify(signed);
-            }
-            return MessageDigest.isEqual(mac(data), signed);
-        } catch (GeneralSecurityException malformed) { // a signature of another length, say
+            return verifier != null && allows(token.getHeader().getAlgorithm()) && token.verify(verifier);
+        } catch (JOSEException malformedSignature) {
             return false;
         }
     }
 
-    private byte[] mac(byte[] data) throws GeneralSecurityException {
-        Mac mac = Mac.getInstance(signature);
-        mac.init(key);
-        return mac.doFinal(data);
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof TokenKey that
+                && fingerprint.equals(that.fingerprint)
+                && Objects.equals(id, that.id)
+                && algorithms.equals(that.algorithms);
+    }
+
+    @Override
+    public int hashCode() {
+        return fingerprint.hashCode();
     }
 
     @Override
     public String toString() {
-        return algorithm + " ***";
+        return algorithms.get(0) + " ***";
     }
 }

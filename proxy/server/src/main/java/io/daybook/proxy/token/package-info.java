@@ -1,8 +1,10 @@
 /**
- * Tokens that say who asks: JSON web tokens (RFC 7519) of one signature (RFC 7515). {@link io.daybook.proxy.token.TokenKey} signs and checks, {@link
- * io.daybook.proxy.token.Token} is what stands in one.
+ * Signs and verifies JSON Web Tokens (RFC 7519) with Nimbus JOSE+JWT, and loads their keys.
  *
- * <p>The key decides which algorithm counts, never the token. Nothing here knows who may do what.
+ * <p>{@link io.daybook.proxy.token.TokenVerifier} checks a token against {@link io.daybook.proxy.token.TokenKey}s, which
+ * come from {@link io.daybook.proxy.token.KeyFiles} or from an identity provider ({@link
+ * io.daybook.proxy.token.IssuerClient}). The key determines which algorithms are accepted, and keys or key URLs in a
+ * token's header are never used (RFC 8725). Authorization is in {@code io.daybook.proxy.access}.
  */
 @NullMarked
 package io.daybook.proxy.token;

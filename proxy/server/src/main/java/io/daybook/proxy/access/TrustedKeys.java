@@ -1,0 +1,193 @@
+package io.daybook.proxy.access;
+
+import io.daybook.base.error.Check;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.time.Clock;
+import io.daybook.base.time.SystemClock;
+import io.daybook.proxy.token.IssuerClient;
+import io.daybook.proxy.token.KeyFiles;
+import io.daybook.proxy.token.TokenKey;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The keys that verify callers' tokens, kept up to date from files and from an identity provider. A source that fails
+ * keeps its previous keys, and does not affect the others.
+ *
+ * <p>Thread safety: all methods may be called from any thread. Files are read on a thread of this object, and a lock
+ * that is never held during I/O guards the keys of each source.
+ */
+final class TrustedKeys implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TrustedKeys.class);
+    private static final String PROVIDER = "the identity provider";
+    private static final Duration FILE_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration DOWNLOAD_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The least time between downloads that tokens cause, and the backoff after a failed one. */
+    static final Duration DOWNLOAD_BACKOFF = Duration.ofSeconds(5);
+
+    private record Snapshot(List<TokenKey> keys, Set<String> fingerprints) {}
+
+    private final AccessConfig config;
+    private final Clock clock;
+    private final @Nullable IssuerClient provider;
+    private final Map<String, List<TokenKey>> bySource = new LinkedHashMap<>();
+    private final Map<String, String> failures = new HashMap<>();
+    private final List<Runnable> closers = new ArrayList<>();
+    private volatile Snapshot snapshot = new Snapshot(List.of(), Set.of());
+    private CompletableFuture<Void> download = CompletableFuture.completedFuture(null);
+    private long nextRequestedDownloadNanos;
+
+    /**
+     * Reads the key files. The provider is not contacted yet.
+     *
+     * @throws IllegalArgumentException if a file cannot be used
+     */
+    TrustedKeys(AccessConfig config, Clock clock) {
+        this.config = config;
+        this.clock = clock;
+        this.nextRequestedDownloadNanos = clock.nanos();
+        this.provider = config.downloadsKeys()
+                ? new IssuerClient(config.issuer(), config.jwksUrl(), config.authorities(), DOWNLOAD_TIMEOUT)
+                : null;
+        for (Path file : config.keys()) {
+            List<TokenKey> keys = KeyFiles.verificationKeys(file);
+            Check.argument(!keys.isEmpty(), "the JWK set in %s has no keys", file);
+            loaded(file.toString(), keys);
+        }
+    }
+
+    /** Starts to reload the keys periodically. It does not wait for the provider. */
+    synchronized void start() {
+        if (!config.acceptsTokens()) {
+            return;
+        }
+        ThreadLoop loop = ThreadLoop.start("db-token-keys", SystemClock.INSTANCE);
+        PeriodicTask files = new PeriodicTask(loop, "reloading token keys", FILE_INTERVAL, () -> {
+            reloadFiles();
+            return loop.completed(true);
+        });
+        files.start(FILE_INTERVAL);
+        closers.add(files::close);
+        if (provider != null) {
+            PeriodicTask downloads =
+                    new PeriodicTask(loop, "downloading token keys", this::downloadInterval, this::download);
+            download();
+            downloads.start(shorter(config.refreshInterval(), DOWNLOAD_BACKOFF));
+            closers.add(downloads::close);
+        }
+        closers.add(loop::close);
+    }
+
+    private Duration downloadInterval() {
+        return isProviderFailing() ? shorter(config.refreshInterval(), DOWNLOAD_BACKOFF) : config.refreshInterval();
+    }
+
+    private static Duration shorter(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
+    }
+
+    List<TokenKey> keys() {
+        return snapshot.keys();
+    }
+
+    /** Returns whether the key with this {@linkplain TokenKey#fingerprint fingerprint} is trusted. */
+    boolean contains(String fingerprint) {
+        return snapshot.fingerprints().contains(fingerprint);
+    }
+
+    /** Returns whether keys may be missing, because the provider has not responded yet or its last download failed. */
+    synchronized boolean isProviderFailing() {
+        return provider != null && (failures.containsKey(PROVIDER) || !bySource.containsKey(PROVIDER));
+    }
+
+    void reloadFiles() {
+        for (Path file : config.keys()) {
+            try {
+                loaded(file.toString(), KeyFiles.verificationKeys(file));
+            } catch (IllegalArgumentException unusable) {
+                failed(file.toString(), unusable);
+            }
+        }
+    }
+
+    /**
+     * Downloads the provider's keys because a token needs an unknown one. Anyone can send such tokens, so the rate is
+     * limited.
+     *
+     * @return completes normally when no download is in flight
+     */
+    synchronized CompletableFuture<Void> requestDownload() {
+        if (download.isDone() && clock.nanos() - nextRequestedDownloadNanos >= 0) {
+            nextRequestedDownloadNanos = clock.nanos() + DOWNLOAD_BACKOFF.toNanos();
+            return download();
+        }
+        return download.copy();
+    }
+
+    /** Starts a download unless one is in flight. The result completes normally also if the download fails. */
+    synchronized CompletableFuture<Void> download() {
+        IssuerClient client = provider;
+        if (client != null && download.isDone()) {
+            // The caller may be an event loop, and starting a request can resolve a name.
+            download = CompletableFuture.completedFuture(client)
+                    .thenComposeAsync(IssuerClient::fetchKeys)
+                    .handle((keys, failure) -> {
+                        if (keys == null) {
+                            failed(PROVIDER, Futures.cause(failure));
+                        } else {
+                            loaded(PROVIDER, keys);
+                        }
+                        return null;
+                    });
+        }
+        return download.copy();
+    }
+
+    private synchronized void loaded(String source, List<TokenKey> keys) {
+        boolean recovered = failures.remove(source) != null;
+        if (keys.equals(bySource.put(source, keys)) && !recovered) {
+            return;
+        }
+        List<TokenKey> all = bySource.values().stream().flatMap(List::stream).toList();
+        snapshot = new Snapshot(all, all.stream().map(TokenKey::fingerprint).collect(Collectors.toUnmodifiableSet()));
+        if (keys.isEmpty()) {
+            LOG.warn("{} has no signature keys; its tokens are rejected", source);
+        } else {
+            long secrets = keys.stream().filter(TokenKey::signs).count();
+            LOG.info("loaded {} public keys and {} HMAC secrets from {}", keys.size() - secrets, secrets, source);
+        }
+    }
+
+    private synchronized void failed(String source, Throwable failure) {
+        String reason = String.valueOf(failure.getMessage());
+        if (!reason.equals(failures.put(source, reason))) {
+            LOG.warn(
+                    "{}; the {} keys loaded before stay in use",
+                    reason,
+                    bySource.getOrDefault(source, List.of()).size());
+        }
+    }
+
+    @Override
+    public void close() {
+        List<Runnable> started;
+        synchronized (this) {
+            started = List.copyOf(closers);
+        }
+        started.forEach(Runnable::run);
+    }
+}

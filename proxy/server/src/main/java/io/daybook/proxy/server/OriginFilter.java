@@ -1,0 +1,119 @@
+package io.daybook.proxy.server;
+
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.admin.HostNames;
+import io.daybook.proxy.http.Problems;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the Host and Origin headers, and implements CORS for the allowed origins. It runs before authentication,
+ * because a preflight request has no credentials.
+ *
+ * <p>Requests from other origins are rejected, not merely left without CORS headers: a browser sends a plain-text POST
+ * without a preflight, and that would append records.
+ */
+final class OriginFilter implements DecoratingHttpServiceFunction {
+    private static final String METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
+    private static final String PREFLIGHT_MAX_AGE_SECONDS = "600";
+
+    /** Null if any host is accepted. */
+    private final @Nullable HostNames hosts;
+
+    private final List<String> origins;
+
+    OriginFilter(ProxyConfig config) {
+        List<String> names = new ArrayList<>(config.origins().hosts());
+        boolean anyHost = names.isEmpty() ? !config.bind().isLoopback() : names.contains(OriginConfig.ANY);
+        names.add(config.advertised());
+        this.hosts = anyHost ? null : new HostNames(names);
+        this.origins = config.origins().corsOrigins();
+    }
+
+    @Override
+    public HttpResponse serve(HttpService next, ServiceRequestContext context, HttpRequest request) throws Exception {
+        String authority = Objects.requireNonNullElse(request.authority(), "");
+        String origin = request.headers().get(HttpHeaderNames.ORIGIN);
+        boolean cors = origin != null && addCorsHeaders(context, origin);
+        HttpResponse response;
+        if (hosts != null && !hosts.accepts(authority, context.localAddress().getAddress())) {
+            response = forbidden("this proxy does not serve host '%s'; use its address, or set proxy.allowed-hosts"
+                    .formatted(HostNames.hostOf(authority)));
+        } else if (origin != null && !cors && !HostNames.isSameOrigin(origin, authority)) {
+            response = forbidden(
+                    "web pages from %s may not use this proxy; allow them in proxy.cors.origins".formatted(origin));
+        } else if (cors && isPreflight(request.headers())) {
+            return preflight(request.headers());
+        } else {
+            response = next.serve(context, request);
+        }
+        return origins.isEmpty() ? response : response.mapHeaders(headers -> complete(context, headers, cors));
+    }
+
+    /** Sets the headers on the context, so that they also reach responses from the server's error handler. */
+    private boolean addCorsHeaders(ServiceRequestContext context, String origin) {
+        if (origins.contains(origin)) {
+            context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+            context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_CREDENTIALS, "true");
+        } else if (origins.contains(OriginConfig.ANY)) {
+            context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, OriginConfig.ANY);
+        } else {
+            return false;
+        }
+        context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS, "retry-after");
+        return true;
+    }
+
+    /** Exposes all headers of a response by name, because browsers ignore {@code *} for requests with credentials. */
+    private static ResponseHeaders complete(ServiceRequestContext context, ResponseHeaders headers, boolean cors) {
+        if (cors) {
+            context.setAdditionalResponseHeader(
+                    HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS,
+                    headers.names().stream()
+                            .filter(name -> !name.startsWith(":"))
+                            .collect(Collectors.joining(", ")));
+        }
+        String vary = String.join(", ", headers.getAll(HttpHeaderNames.VARY));
+        return headers.toBuilder()
+                .set(HttpHeaderNames.VARY, vary.isEmpty() ? "Origin" : vary + ", Origin")
+                .build();
+    }
+
+    private static boolean isPreflight(RequestHeaders request) {
+        return request.method() == HttpMethod.OPTIONS
+                && request.contains(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD);
+    }
+
+    /** Allows every method and header, so that the page gets the API's own error for a request that is wrong. */
+    private static HttpResponse preflight(RequestHeaders request) {
+        ResponseHeadersBuilder response = ResponseHeaders.builder(HttpStatus.NO_CONTENT)
+                .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, METHODS)
+                .set(HttpHeaderNames.ACCESS_CONTROL_MAX_AGE, PREFLIGHT_MAX_AGE_SECONDS)
+                .set(HttpHeaderNames.VARY, "Origin, Access-Control-Request-Headers");
+        List<String> requested = request.getAll(HttpHeaderNames.ACCESS_CONTROL_REQUEST_HEADERS);
+        if (!requested.isEmpty()) {
+            response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, String.join(", ", requested));
+        }
+        if (request.contains("access-control-request-private-network", "true")) {
+            response.set("access-control-allow-private-network", "true");
+        }
+        return HttpResponse.of(response.build());
+    }
+
+    private static HttpResponse forbidden(String detail) {
+        return Problems.of(HttpStatus.FORBIDDEN, "DENIED", detail);
+    }
+}

@@ -1,0 +1,149 @@
+package io.daybook.proxy.server;
+
+import io.daybook.admin.cluster.ClusterApi;
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Closing;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.HostPort;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.Cluster;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.access.AccessStore;
+import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.namespace.metadata.ClusterBinding;
+import io.daybook.namespace.retention.Janitor;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * A complete proxy: its connection to the cluster, its namespace and access rules, the client and admin ports, and a
+ * janitor that applies retention. Several can run in one JVM.
+ *
+ * <p>Thread-safe. {@link #start} and {@link #close} block, so do not call them on a loop.
+ */
+public final class ProxyProcess implements AutoCloseable {
+    /** Less than a direct client's, because a proxy has many readers. */
+    private static final DataSize READ_AHEAD = DataSize.mebibytes(1);
+
+    /**
+     * What a proxy serves, and how.
+     *
+     * @param metadata the cluster
+     * @param client the settings of the proxy's ledger client
+     * @param namespace the namespace and the settings of its writers; the proxy sets the addresses and the read-ahead
+     * @param proxy the settings of the proxy itself
+     */
+    public record Config(MetadataUri metadata, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
+
+        /** Serves the default namespace with default client settings. */
+        public static Config of(MetadataUri metadata, ProxyConfig proxy) {
+            return new Config(metadata, ClientConfig.DEFAULT, NamespaceConfig.DEFAULT, proxy);
+        }
+    }
+
+    private final ProxyServer server;
+    private final HostPort adminAddress;
+    private final AccessStore access;
+    private final Closing closing;
+
+    private ProxyProcess(ProxyServer server, HostPort adminAddress, AccessStore access, Closing closing) {
+        this.server = server;
+        this.adminAddress = adminAddress;
+        this.access = access;
+        this.closing = closing;
+    }
+
+    /**
+     * Starts a proxy, and returns when it serves requests. After a failure nothing is left running.
+     *
+     * @throws IllegalArgumentException if a key file cannot be used
+     * @throws io.daybook.base.seam.TransportException if a port is in use
+     * @throws java.util.concurrent.CompletionException if the cluster is unreachable or not initialized
+     */
+    public static ProxyProcess start(Config config) {
+        Deque<Runnable> closers = new ArrayDeque<>();
+        try {
+            return start(config, closers);
+        } catch (RuntimeException | Error failure) {
+            new Closing("a proxy that failed to start", List.copyOf(closers)).close();
+            throw failure;
+        }
+    }
+
+    /** Opens the parts in order. Each pushes what closes it, so that they are closed in reverse. */
+    private static ProxyProcess start(Config config, Deque<Runnable> closers) {
+        Cluster cluster = Cluster.open(config.metadata(), config.client()).join();
+        closers.push(cluster::close);
+        Loop loop = cluster.loops().of(0);
+        LedgerClient ledgers = cluster.openLedgers().join();
+        closers.push(ledgers::close);
+        ClusterLayout layout =
+                ClusterLayout.open(cluster.store(), cluster.uri(), loop).join();
+        NamespaceConfig chosen = config.namespace();
+        ClusterBinding binding =
+                new ClusterBinding(cluster.store(), layout, ledgers, chosen.streamRoot(), chosen.namespace(), loop);
+        AccessStore access = new AccessStore(cluster.store(), binding.resolve().join(), loop);
+
+        // The ports are bound first, because the namespace publishes their addresses.
+        ProxyServer server = ProxyServer.listen(config.proxy());
+        closers.push(server::close);
+        HostPort admin = server.openAdmin(
+                ledgers.metrics(),
+                ClusterApi.open(new SameClusterStore(cluster.store(), cluster.uri(), layout, loop), true));
+        NamespaceConfig published = chosen.withAddress(server.url())
+                .withAdminAddress(admin.toString())
+                .withReader(chosen.reader().withReadAheadSize(READ_AHEAD));
+        Namespace namespace = Namespaces.open(published, cluster, ledgers).join();
+        try {
+            server.serve(namespace, loop, access).join();
+        } catch (RuntimeException failure) {
+            // The server closes the namespace only once it serves it.
+            closers.push(namespace::close);
+            throw failure;
+        }
+
+        // Closed first, so that another proxy's janitor takes over while this proxy hands over its streams.
+        Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
+        closers.push(janitor::close);
+        janitor.start();
+        return new ProxyProcess(server, admin, access, new Closing("a proxy", List.copyOf(closers)));
+    }
+
+    /** Returns the address for HTTP and gRPC clients. */
+    public HostPort address() {
+        return server.address();
+    }
+
+    /** Returns the URL under which other proxies know this one. */
+    public String url() {
+        return server.url();
+    }
+
+    /** Returns the address of the console, the health checks and the metrics. */
+    public HostPort adminAddress() {
+        return adminAddress;
+    }
+
+    /** Returns the access rules of the namespace, which can be used until the proxy is closed. */
+    public AccessStore access() {
+        return access;
+    }
+
+    /** Returns the metrics of the proxy and of its writers and readers. */
+    public Metrics metrics() {
+        return server.metrics();
+    }
+
+    /** Shuts down gracefully: hands the streams to other proxies, closes the ports, and disconnects. Idempotent. */
+    @Override
+    public void close() {
+        closing.close();
+    }
+}
