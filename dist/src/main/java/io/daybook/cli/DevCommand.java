@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.admin.bookie.BookieAdmin;
+import io.daybook.base.config.ConfigTree;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.embedded.EmbeddedBookies;
@@ -9,13 +10,11 @@ import io.daybook.bookie.server.AdminConfig;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.proxy.server.AdminSettings;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,7 +32,8 @@ import picocli.CommandLine.Option;
                 "Runs ZooKeeper, bookies and a proxy in one process until it is interrupted; other commands find it by themselves.",
         footer = {"", "Example: daybook dev --data data --bookies 4"})
 final class DevCommand implements Callable<Integer> {
-    private static final Duration IDLE_RELEASE = Duration.ofSeconds(1); // so that other commands get their turn
+    /** Short, so that commands that write directly do not wait long for a stream that the proxy owns. */
+    private static final String IDLE_RELEASE = "1s";
 
     @Option(
             names = "--data",
@@ -78,7 +78,7 @@ final class DevCommand implements Callable<Integer> {
             names = "--set",
             paramLabel = "KEY=VALUE",
             description =
-                    "one setting for every bookie, such as memory=256MiB, or for the upkeep of streams, such as client.stream.read-grace=1s; may be repeated")
+                    "a setting of the bookies (memory=256MiB), of the proxy (proxy.cors.origins=http://localhost:5173) or of its client (client.stream.read-grace=1s); may be repeated")
     private Map<String, String> settings = new LinkedHashMap<>();
 
     @Mixin
@@ -92,6 +92,9 @@ final class DevCommand implements Callable<Integer> {
         }
         Ports.check("--zookeeper-port", zooKeeperPort);
         Ports.check("--http-port", httpPort);
+        if (httpPort != 0 && settings.containsKey("proxy.port")) {
+            throw new CommandFailure(ExitCode.USAGE, "--http-port and --set proxy.port are the same setting; keep one");
+        }
         Ports.check("--bookie-port", bookiePort == 0 ? 0 : bookiePort + bookies - 1);
         ClientOptions.Settings upkeep = ClientOptions.of(ofClients(true));
         boolean temporary = data == null;
@@ -118,16 +121,14 @@ final class DevCommand implements Callable<Integer> {
                 ? upkeep.client()
                 : upkeep.client().withTls(DevCertificates.ofCommands(certificates.folder()));
         LastAddress last = new LastAddress(folder.resolve("proxy-endpoint"));
+        ProxyConfig proxyConfig = proxyConfig(folder, httpPort != 0 ? httpPort : last.freePort());
         try (Admins admins = new Admins();
                 EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
                 ProxyProcess proxy = Connection.startProxy(
                         cluster.uri().toString(),
                         client,
                         NamespaceConfig.DEFAULT.withWriter(upkeep.streams()),
-                        ProxyConfig.DEFAULT
-                                .withPort(httpPort != 0 ? httpPort : last.freePort())
-                                .withIdleRelease(IDLE_RELEASE)
-                                .withAdmin(AdminSettings.DEFAULT.in(folder)))) {
+                        proxyConfig)) {
             admins.serve(cluster);
             last.note(proxy.address());
             List<String> addresses =
@@ -146,6 +147,23 @@ final class DevCommand implements Callable<Integer> {
                 }
             }
         }
+    }
+
+    /** Returns the proxy's configuration: the {@code proxy.*} settings of the command line over this command's defaults. */
+    private ProxyConfig proxyConfig(Path folder, int port) {
+        Map<String, String> flags = new LinkedHashMap<>();
+        flags.put("proxy.port", Integer.toString(port));
+        flags.put("proxy.idle-release", IDLE_RELEASE);
+        flags.put("proxy.admin.folder", folder.toString());
+        settings.forEach((key, value) -> {
+            if (key.startsWith("proxy.")) {
+                flags.put(key, value);
+            }
+        });
+        ConfigTree tree = ConfigTree.of("--set", flags);
+        ProxyConfig config = ProxyConfig.from(tree.section("proxy"));
+        tree.check();
+        return config;
     }
 
     /** The admin servers of the bookies, in their order. */

@@ -46,14 +46,30 @@ class DevProcessTest {
             assertThat(data.resolve("endpoints.json")).doesNotExist();
         }
 
-        try (DaybookProcess dev = start(directory, "dev", "--data", data.toString())) {
-            dev.awaitReady();
+        String origin = "http://localhost:5173";
+        try (DaybookProcess dev =
+                start(directory, "dev", "--data", data.toString(), "--set", "proxy.cors.origins=" + origin)) {
+            String streams = "http://" + field(dev.awaitReady(), "http") + "/v1/streams";
+            assertThat(get(HttpRequest.newBuilder(URI.create(streams)).header("Origin", origin)))
+                    .as("the proxy applies its settings")
+                    .contains("\"orders\"");
+            dev.awaitError("the console is at ");
+            String console = dev.errors().replaceAll("(?s).*the console is at (\\S+).*", "$1");
+            assertThat(get(HttpRequest.newBuilder(URI.create(console + "api/v2/overview"))))
+                    .as("the console has the Streams page")
+                    .contains("\"streams\":true");
             try (DaybookProcess read = start(directory, "stream", "read", "orders")) {
                 assertThat(read.output()).as(read.errors()).isEqualTo("one\ntwo\n");
                 assertThat(read.errors()).contains("using the dev cluster at ");
             }
             dev.kill();
         }
+    }
+
+    private static String get(HttpRequest.Builder request) throws Exception {
+        return HttpClient.newHttpClient()
+                .send(request.build(), BodyHandlers.ofString())
+                .body();
     }
 
     /** Starts a command that can find only this test's dev cluster. */

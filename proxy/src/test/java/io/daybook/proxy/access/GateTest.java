@@ -124,7 +124,7 @@ class GateTest {
         Gate gate = gate(broken, rotated);
 
         Files.writeString(broken, "{\"keys\":[");
-        Files.writeString(rotated, jwkSet());
+        Files.writeString(rotated, jwkSet(OLD.jwk(",'use':'enc'")));
         gate.keys().reloadFiles();
 
         admit(gate, bearer(NEW, "new"));

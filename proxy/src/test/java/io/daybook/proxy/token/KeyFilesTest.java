@@ -110,6 +110,7 @@ class KeyFilesTest {
                 "ssh-ed25519 " + ssh + " alice@example",
                 ssh,
                 base64("ssh-ed25519 " + ssh),
+                base64(RSA.der()).substring(0, 64),
                 base64(point),
                 HexFormat.of().formatHex(point, 1, 65),
                 base64(rsa.getModulus().toByteArray()),

@@ -110,8 +110,10 @@ final class Authenticator {
         if (proxy != null) {
             return proxy;
         }
+        // In this order, so that a download that completes in between does not cause a permanent rejection.
+        boolean incomplete = keys.isProviderFailing();
         List<TokenKey> trusted = keys.keys();
-        if (keys.isProviderFailing() && signed.mayNeedNewerKey(trusted)) {
+        if (incomplete && signed.mayNeedNewerKey(trusted)) {
             throw keysUnavailable();
         }
         TokenVerifier.Verified result = verifier.verify(signed, trusted, now);

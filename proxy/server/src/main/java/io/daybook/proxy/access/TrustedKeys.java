@@ -1,11 +1,11 @@
 package io.daybook.proxy.access;
 
-import io.daybook.base.error.Check;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.Clock;
 import io.daybook.base.time.SystemClock;
+import io.daybook.proxy.token.EmptyKeySetException;
 import io.daybook.proxy.token.IssuerClient;
 import io.daybook.proxy.token.KeyFiles;
 import io.daybook.proxy.token.TokenKey;
@@ -64,9 +64,7 @@ final class TrustedKeys implements AutoCloseable {
                 ? new IssuerClient(config.issuer(), config.jwksUrl(), config.authorities(), DOWNLOAD_TIMEOUT)
                 : null;
         for (Path file : config.keys()) {
-            List<TokenKey> keys = KeyFiles.verificationKeys(file);
-            Check.argument(!keys.isEmpty(), "the JWK set in %s has no keys", file);
-            loaded(file.toString(), keys);
+            loaded(file.toString(), KeyFiles.verificationKeys(file));
         }
     }
 
@@ -118,6 +116,8 @@ final class TrustedKeys implements AutoCloseable {
         for (Path file : config.keys()) {
             try {
                 loaded(file.toString(), KeyFiles.verificationKeys(file));
+            } catch (EmptyKeySetException withdrawn) {
+                loaded(file.toString(), List.of());
             } catch (IllegalArgumentException unusable) {
                 failed(file.toString(), unusable);
             }

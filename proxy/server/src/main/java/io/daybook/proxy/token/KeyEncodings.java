@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyEncodings {
     private static final List<String> KEY_ALGORITHMS = List.of("Ed25519", "EC", "RSA");
+
+    /** The DER object identifiers of RSA, EC and Ed25519 keys, one character per byte. */
+    private static final List<String> KEY_ALGORITHM_IDS = Stream.of(
+                    "06092a864886f70d0101", "06072a8648ce3d0201", "300506032b6570")
+            .map(hex -> new String(HexFormat.of().parseHex(hex), StandardCharsets.ISO_8859_1))
+            .toList();
+
     private static final List<Curve> CURVES = List.of(Curve.P_256, Curve.P_384, Curve.P_521, Curve.SECP256K1);
     private static final Pattern PEM =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\\s]+)-----END \\1-----");
@@ -46,9 +54,10 @@ final class KeyEncodings {
     private KeyEncodings() {}
 
     /**
-     * Decodes the content of a key file. The result is empty only for a JWK set without members.
+     * Decodes the content of a key file.
      *
-     * @throws UnusableKeyException if it contains no usable key
+     * @throws EmptyKeySetException if it is a JWK set without a signature key
+     * @throws UnusableKeyException if it contains no usable key for another reason
      */
     static List<TokenKey> decode(byte[] content) {
         List<TokenKey> structured = decodeStructured(content);
@@ -71,7 +80,7 @@ final class KeyEncodings {
     static boolean isPublicKey(byte[] bytes) {
         try {
             return decodeStructured(bytes) != null;
-        } catch (UnusableKeyException recognized) {
+        } catch (UnusableKeyException | EmptyKeySetException recognized) {
             return true;
         }
     }
@@ -82,6 +91,9 @@ final class KeyEncodings {
         List<Der.Element> elements = Der.sequence(content);
         if (isPublicDer(elements)) {
             return List.of(new TokenKey(fromDer(content, elements), null, null));
+        }
+        if (elements.isEmpty() && KEY_ALGORITHM_IDS.stream().anyMatch(text::contains)) {
+            throw new UnusableKeyException("it is an incomplete or damaged key");
         }
         if (text.startsWith("{") && (text.contains("\"kty\"") || text.contains("\"keys\""))) {
             return fromJson(new String(text.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8));
@@ -107,8 +119,9 @@ final class KeyEncodings {
 
     private static List<TokenKey> fromJson(String json) {
         JsonWebKeys set = JsonWebKeys.parse(json);
-        if (set.keys().isEmpty() && !set.skipped().isEmpty()) {
-            throw new UnusableKeyException(String.join("; ", set.skipped()));
+        if (set.keys().isEmpty()) {
+            throw new EmptyKeySetException(
+                    set.skipped().isEmpty() ? "the set is empty" : String.join("; ", set.skipped()));
         }
         return set.keys();
     }

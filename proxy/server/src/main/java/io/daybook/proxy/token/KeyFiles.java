@@ -19,8 +19,9 @@ public final class KeyFiles {
     private KeyFiles() {}
 
     /**
-     * Returns the public keys and secrets in {@code file}. The result is empty only for a JWK set without members.
+     * Returns the public keys and secrets in {@code file}.
      *
+     * @throws EmptyKeySetException if the file is a JWK set without a signature key
      * @throws IllegalArgumentException if the file cannot be read, has no usable key, or has a private key
      */
     public static List<TokenKey> verificationKeys(Path file) {
@@ -58,10 +59,15 @@ public final class KeyFiles {
         } catch (IOException e) {
             throw new IllegalArgumentException(
                     "cannot read the token key in %s: %s".formatted(file, FileReason.of(e)), e);
+        } catch (EmptyKeySetException e) {
+            throw new EmptyKeySetException(noKey(file, e));
         } catch (UnusableKeyException e) {
-            throw new IllegalArgumentException(
-                    "%s holds no key that can be used for tokens: %s ('daybook access key' generates one)"
-                            .formatted(file, e.getMessage()));
+            throw new IllegalArgumentException(noKey(file, e));
         }
+    }
+
+    private static String noKey(Path file, Exception reason) {
+        return "%s holds no key that can be used for tokens: %s ('daybook access key' generates one)"
+                .formatted(file, reason.getMessage());
     }
 }
