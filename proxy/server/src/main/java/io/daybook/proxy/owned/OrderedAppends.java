@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Several requests are under way at a time only if whatever refuses one would refuse those behind it, too: else a later one could be stored behind a failure.
  */
 final class OrderedAppends implements Appends {
-    private static final int HOPS_MAX = 2;
     private static final int TURNS_MAX = 4;
 
     private final OwnedStreams streams;
@@ -212,7 +211,11 @@ final class OrderedAppends implements Appends {
             target = target.waiting();
         } else if (owner != null && has.equals(self)) {
             leaveOwner();
-        } else if (owner == null && !target.waits() && has.equals(target.gone()) && !has.isEmpty() && hops < HOPS_MAX) {
+        } else if (owner == null
+                && !target.waits()
+                && has.equals(target.gone())
+                && !has.isEmpty()
+                && hops < OtherProxies.HOPS_MAX) {
             owner = proxies.appends(has, target, hops + 1);
         } else {
             return false;

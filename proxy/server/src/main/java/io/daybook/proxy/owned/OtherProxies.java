@@ -13,6 +13,9 @@ import java.util.concurrent.CompletableFuture;
 /** What one proxy asks another. Addresses are URLs, as {@code http://10.0.0.7:3180}. Each call fails with Unavailable, the outcome unknown, if that proxy does not answer. Safe from any thread. */
 public interface OtherProxies {
 
+    /** How often a request can be forwarded. The limit ends loops while a stream moves between proxies. */
+    int HOPS_MAX = 2;
+
     /** Nobody answers. */
     OtherProxies NONE = new OtherProxies() {
         @Override

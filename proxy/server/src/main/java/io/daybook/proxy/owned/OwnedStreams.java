@@ -172,7 +172,7 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Appends as {@link StreamWriter#append} does. Fails with Owned, too, if another process has the stream and keeps it. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
-        return ask(stream, StreamTask.bytes(records), true, writer -> writer.append(records, options));
+        return ask(stream, Appends.bytes(records), true, writer -> writer.append(records, options));
     }
 
     /** As the other, but does not try again: for callers who have handed in more behind it, and keep it in order themselves. */
@@ -186,7 +186,7 @@ public final class OwnedStreams implements AutoCloseable {
             List<LogRecord> records,
             AppendOptions options,
             Supplier<@Nullable StreamException> refusal) {
-        return ask(stream, StreamTask.bytes(records), false, writer -> {
+        return ask(stream, Appends.bytes(records), false, writer -> {
             StreamException refused = refusal.get();
             return refused == null ? writer.append(records, options) : CompletableFuture.failedFuture(refused);
         });

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 public final class Refusals {
     private Refusals() {}
 
-    static StreamException ownedBy(String proxy) {
+    /** Returns the failure that redirects a client to the proxy with this URL. */
+    public static StreamException ownedBy(String proxy) {
         return new StreamException.Owned(
                 new StreamOwner("", proxy, 0), "the stream is with the proxy at %s; ask that one".formatted(proxy));
     }

@@ -2,6 +2,7 @@ package io.daybook.proxy.owned;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.Records;
 
 /**
  * What a proxy serves, for all kinds of requests.
@@ -16,5 +17,10 @@ public record Serving(Namespace namespace, OwnedStreams owned, SharedTails tails
     /** Returns the service for requests that need no owner. */
     public StreamRequests streams() {
         return new StreamRequests(namespace);
+    }
+
+    /** Counts records that a client receives without following the stream. */
+    public void countDelivered(Records records) {
+        tails.delivered(records);
     }
 }

@@ -2,10 +2,7 @@ package io.daybook.proxy.owned;
 
 import io.daybook.base.exec.Promise;
 import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamWriter;
-import io.daybook.stream.record.EncodedRecords;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -21,14 +18,6 @@ record StreamTask<T>(
         boolean again,
         Function<StreamWriter, CompletableFuture<T>> step,
         Promise<T> answer) {
-
-    /** How much {@code records} hold. */
-    static long bytes(List<LogRecord> records) {
-        long content = records instanceof EncodedRecords encoded
-                ? encoded.contentBytes()
-                : records.stream().mapToLong(LogRecord::contentBytes).sum();
-        return records.size() + content; // an empty record is one, too
-    }
 
     StreamTask<T> withTarget(Target next) {
         return new StreamTask<>(next, bytes, again, step, answer);

@@ -3,6 +3,7 @@ package io.daybook.proxy.peer;
 import com.linecorp.armeria.client.ClientRequestContext;
 import com.linecorp.armeria.client.HttpClient;
 import com.linecorp.armeria.client.UnprocessedRequestException;
+import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.ResponseCompleteException;
@@ -31,6 +32,10 @@ import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.proto.TailRequest;
 import io.daybook.proxy.proto.TailResponse;
 import io.daybook.proxy.proto.TakeRequest;
+import io.daybook.proxy.service.Forwarder;
+import io.daybook.proxy.service.Forwarder.Route;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.service.StreamTail;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.proxy.wire.ProxyLinks;
@@ -42,48 +47,58 @@ import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamInfo;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/** Asks proxies about themselves, and to hand streams to each other. Safe from any thread. */
-public final class ProxyCalls implements OtherProxies {
-    private static final Duration STATE_MAX = Duration.ofSeconds(2);
-    private static final Duration TAKEN_MAX = Duration.ofSeconds(7); // more than a proxy waits for who writes directly
-    private static final Duration ANSWERED_MAX = Duration.ofSeconds(30); // by an owner
-    private static final Duration FETCHED_MAX = Duration.ofSeconds(20); // with what it asks of others
-    private static final Duration DRAINED_MAX = Duration.ofMinutes(1);
+/** Calls other proxies over gRPC: forwards requests to them, reads their state, and moves streams. Safe from any thread. */
+public final class ProxyCalls implements OtherProxies, Forwarder {
+    private static final Duration STATE_TIMEOUT = Duration.ofSeconds(2);
 
-    private final ConcurrentHashMap<String, ProxiesStub> proxies = new ConcurrentHashMap<>();
+    /** Longer than a proxy waits for a process that writes to the stream directly. */
+    private static final Duration TAKE_TIMEOUT = Duration.ofSeconds(7);
+
+    private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
+
+    private final ConcurrentHashMap<String, Peer> peers = new ConcurrentHashMap<>();
     private final ProxyLinks links;
-    private final ConcurrentHashMap<String, Peer> owners = new ConcurrentHashMap<>();
 
-    /** Over connections without TLS, and without a token. */
+    private record Peer(DataStub data, AdminStub admin, ProxiesStub proxies) {}
+
+    /** Calls proxies without TLS and without a token. */
     public ProxyCalls() {
         this(ProxyLinks.PLAIN);
     }
 
+    /** Calls proxies with the connections and the token of {@code links}. */
     public ProxyCalls(ProxyLinks links) {
         this.links = links;
     }
+
+    // ---- state and handover
 
     @Override
     public CompletableFuture<Void> take(String address, String stream, boolean handed) {
         TakeRequest request =
                 TakeRequest.newBuilder().setStream(stream).setHanded(handed).build();
-        return this.<Proxy>ask(address, TAKEN_MAX, (proxy, answer) -> proxy.take(request, answer))
+        return this.<Proxy>manage(address, TAKE_TIMEOUT, (proxy, response) -> proxy.take(request, response))
                 .thenApply(taken -> null);
     }
 
-    /** Has the proxy at {@code address} take a stream, from whichever proxy has it. */
+    /** Makes the proxy at {@code address} the owner of a stream, also if another proxy owns it. */
     public CompletableFuture<Void> fetch(String address, String stream) {
         TakeRequest request =
                 TakeRequest.newBuilder().setStream(stream).setFetch(true).build();
-        return this.<Proxy>ask(address, FETCHED_MAX, (proxy, answer) -> proxy.take(request, answer))
+        return this.<Proxy>manage(address, FETCH_TIMEOUT, (proxy, response) -> proxy.take(request, response))
                 .thenApply(taken -> null);
     }
 
@@ -91,81 +106,163 @@ public final class ProxyCalls implements OtherProxies {
     public CompletableFuture<Void> give(String address, String stream, String to) {
         GiveRequest request =
                 GiveRequest.newBuilder().setStream(stream).setTo(to).build();
-        return this.<Proxy>ask(address, TAKEN_MAX.multipliedBy(2), (proxy, answer) -> proxy.give(request, answer))
+        return this.<Proxy>manage(
+                        address, TAKE_TIMEOUT.multipliedBy(2), (proxy, response) -> proxy.give(request, response))
                 .thenApply(given -> null);
     }
 
     @Override
     public CompletableFuture<ProxyState> state(String address) {
-        return list(address, true, STATE_MAX).thenApply(states -> states.get(0));
+        return list(address, true, STATE_TIMEOUT).thenApply(states -> states.get(0));
     }
 
-    /** The proxies of a cluster that answer, as the one at {@code address} knows them. */
+    /** Returns the proxies that respond to the one at {@code address}, including itself. */
     public CompletableFuture<List<ProxyState>> states(String address) {
-        return list(address, false, STATE_MAX.multipliedBy(2));
+        return list(address, false, STATE_TIMEOUT.multipliedBy(2));
     }
 
-    private CompletableFuture<List<ProxyState>> list(String address, boolean alone, Duration patience) {
+    private CompletableFuture<List<ProxyState>> list(String address, boolean alone, Duration timeout) {
         ListProxiesRequest request =
                 ListProxiesRequest.newBuilder().setAlone(alone).build();
-        return this.<ProxyList>ask(address, patience, (proxy, answer) -> proxy.list(request, answer))
+        return this.<ProxyList>manage(address, timeout, (proxy, response) -> proxy.list(request, response))
                 .thenApply(list ->
                         list.getProxiesList().stream().map(Messages::state).toList());
     }
 
-    /** Names of the streams that a proxy owns now, in order. */
+    /** Returns the sorted names of the streams that a proxy owns. */
     public CompletableFuture<List<String>> owned(String address) {
-        return this.<OwnedList>ask(
-                        address, STATE_MAX, (proxy, answer) -> proxy.owned(OwnedRequest.getDefaultInstance(), answer))
-                .thenApply(list -> List.copyOf(list.getStreamsList()));
+        return owned(address, "", new ArrayList<>());
     }
 
-    /** Has a proxy hand over all its streams and take no more, or with {@code end} take streams again. */
+    private CompletableFuture<List<String>> owned(String address, String after, List<String> names) {
+        OwnedRequest request = OwnedRequest.newBuilder().setAfter(after).build();
+        return this.<OwnedList>manage(address, STATE_TIMEOUT, (proxy, response) -> proxy.owned(request, response))
+                .thenCompose(page -> {
+                    names.addAll(page.getStreamsList());
+                    return page.getNext().isEmpty()
+                            ? CompletableFuture.completedFuture(List.copyOf(names))
+                            : owned(address, page.getNext(), names);
+                });
+    }
+
+    /** Makes a proxy hand over all its streams and accept no more, or with {@code end} accept streams again. */
     public CompletableFuture<ProxyState> drain(String address, boolean end) {
         DrainRequest request = DrainRequest.newBuilder().setEnd(end).build();
-        return this.<Proxy>ask(address, DRAINED_MAX, (proxy, answer) -> proxy.drain(request, answer))
+        return this.<Proxy>manage(address, ADMIN_TIMEOUT, (proxy, response) -> proxy.drain(request, response))
                 .thenApply(Messages::state);
     }
 
-    /** Hands on an append to the proxy that owns its stream. Fails with Unavailable, nothing having been stored, if that one cannot be reached or has the stream no more. */
-    public CompletableFuture<AppendResponse> append(String address, AppendRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(ANSWERED_MAX).append(request, answer));
+    /** Placement skips a proxy whose failure has an unknown outcome, so all unreachable proxies report that. */
+    private <T> CompletableFuture<T> manage(
+            String address, Duration timeout, BiConsumer<ProxiesStub, StreamObserver<T>> call) {
+        ProxiesStub proxy;
+        try {
+            proxy = peer(address).proxies();
+        } catch (IllegalArgumentException malformed) {
+            return CompletableFuture.failedFuture(noResponse(address, Outcome.UNKNOWN, malformed));
+        }
+        return UnaryCall.start(call, proxy.withDeadlineAfter(timeout))
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(decode(address, thrown)));
     }
 
-    /** What only the owner of a stream can tell: its tail. Fails as {@link #append} does. */
-    public CompletableFuture<TailResponse> tail(String address, TailRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(ANSWERED_MAX).tail(request, answer));
+    // ---- forwarding
+
+    @Override
+    public CompletableFuture<AppendResult> append(Route route, List<LogRecord> records, AppendOptions options) {
+        AppendRequest request = appendRequest(route, records, options);
+        if (request.getSerializedSize() > ServiceLimits.REQUEST_BYTES_MAX) {
+            // Only a body with millions of tiny records grows this much as a protobuf message.
+            return CompletableFuture.failedFuture(new StreamException.TooLarge(
+                    "an append of %d records to stream %s is too large to forward to its owner; append fewer at once"
+                            .formatted(records.size(), route.name())));
+        }
+        return this.<AppendResponse>forward(
+                        route, (peer, response) -> data(peer).append(request, response))
+                .thenApply(Messages::result);
     }
 
-    /** As {@link #tail}, the last number of a producer. */
-    public CompletableFuture<LastSequenceResponse> lastSequence(String address, LastSequenceRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(ANSWERED_MAX).lastSequence(request, answer));
+    private static AppendRequest appendRequest(Route route, List<LogRecord> records, AppendOptions options) {
+        return Messages.append(records, options)
+                .setStream(route.name())
+                .setId(route.id().value())
+                .setHops(route.hops())
+                .setCaller(route.quotaName())
+                .build();
     }
 
-    /** What became of an append. Fails as {@link #append} does. */
-    public CompletableFuture<ResolveResponse> resolve(String address, ResolveRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(ANSWERED_MAX).resolve(request, answer));
+    @Override
+    public CompletableFuture<StreamTail> tail(Route route) {
+        TailRequest request = TailRequest.newBuilder()
+                .setStream(route.name())
+                .setId(route.id().value())
+                .setHops(route.hops())
+                .build();
+        return this.<TailResponse>forward(route, (peer, response) -> data(peer).tail(request, response))
+                .thenApply(end -> new StreamTail(
+                        end.getTail(),
+                        end.getSealed() ? OptionalLong.of(end.getHead()) : OptionalLong.empty(),
+                        end.getSealed()));
     }
 
-    /** Has the owner raise the fence of its stream. Fails as {@link #append} does. */
-    public CompletableFuture<TailResponse> fence(String address, FenceRequest request) {
-        return owner(address, (peer, answer) -> peer.admin().fence(request, answer));
+    @Override
+    public CompletableFuture<OptionalLong> lastSequence(Route route, long producer) {
+        LastSequenceRequest request = LastSequenceRequest.newBuilder()
+                .setStream(route.name())
+                .setId(route.id().value())
+                .setHops(route.hops())
+                .setProducer(producer)
+                .build();
+        return this.<LastSequenceResponse>forward(
+                        route, (peer, response) -> data(peer).lastSequence(request, response))
+                .thenApply(last -> last.getSequence() < 0 ? OptionalLong.empty() : OptionalLong.of(last.getSequence()));
     }
 
-    /** Has the owner end its stream for good. Fails as {@link #append} does. */
-    public CompletableFuture<Stream> seal(String address, StreamRequest request) {
-        return owner(address, (peer, answer) -> peer.admin().seal(request, answer));
+    @Override
+    public CompletableFuture<OptionalLong> resolve(Route route, AppendAttempt attempt) {
+        ResolveRequest request = ResolveRequest.newBuilder()
+                .setStream(route.name())
+                .setId(route.id().value())
+                .setHops(route.hops())
+                .setAppend(Messages.of(attempt))
+                .build();
+        return this.<ResolveResponse>forward(
+                        route, (peer, response) -> data(peer).resolve(request, response))
+                .thenApply(found -> found.getMissing() ? OptionalLong.empty() : OptionalLong.of(found.getOffset()));
     }
 
-    private <T> CompletableFuture<T> owner(String address, BiConsumer<Peer, StreamObserver<T>> call) {
+    @Override
+    public CompletableFuture<Long> fence(Route route, long fence) {
+        FenceRequest request = FenceRequest.newBuilder()
+                .setStream(route.name())
+                .setId(route.id().value())
+                .setHops(route.hops())
+                .setFence(fence)
+                .build();
+        return this.<TailResponse>forward(route, (peer, response) -> admin(peer).fence(request, response))
+                .thenApply(TailResponse::getTail);
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> seal(Route route) {
+        StreamRequest request = StreamRequest.newBuilder()
+                .setStream(route.name())
+                .setId(route.id().value())
+                .setHops(route.hops())
+                .build();
+        return this.<Stream>forward(route, (peer, response) -> admin(peer).seal(request, response))
+                .thenApply(Messages::info);
+    }
+
+    private static DataStub data(Peer peer) {
+        return peer.data().withDeadlineAfter(FORWARD_TIMEOUT);
+    }
+
+    private static AdminStub admin(Peer peer) {
+        return peer.admin().withDeadlineAfter(ADMIN_TIMEOUT);
+    }
+
+    private <T> CompletableFuture<T> forward(Route route, BiConsumer<Peer, StreamObserver<T>> call) {
+        String address = route.address();
         if (!links.reaches(address)) {
             return CompletableFuture.failedFuture(unreachable(address));
         }
@@ -180,67 +277,77 @@ public final class ProxyCalls implements OtherProxies {
                 : new Unreachable(unreachable(address));
     }
 
-    /** Appends that get nowhere. */
-    private record Unreachable(StreamException why) implements Appends {
+    /** A session with a proxy that cannot be reached. */
+    private record Unreachable(StreamException failure) implements Appends {
         @Override
         public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-            return CompletableFuture.failedFuture(why);
+            return CompletableFuture.failedFuture(failure);
         }
 
         @Override
         public void close() {}
     }
 
-    private static StreamException unreachable(String address) {
-        return silence(address, Outcome.NOT_APPLIED, new IllegalArgumentException(address));
+    /** Hands on an append to the proxy that owns its stream. Fails with Unavailable, nothing having been stored, if that one cannot be reached or has the stream no more. */
+    public CompletableFuture<AppendResponse> append(String address, AppendRequest request) {
+        return owner(
+                address,
+                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).append(request, answer));
     }
 
-    /** What {@code thrown} says of a call to {@code address}; that nothing was done if it did not get there. */
-    static StreamException failure(String address, Throwable thrown) {
-        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-            if (cause instanceof UnprocessedRequestException) {
-                return silence(address, Outcome.NOT_APPLIED, thrown);
-            }
-        }
-        StreamException failure = Failures.from(thrown);
-        AppendAttempt attempt = Failures.attempt(thrown);
-        if (attempt != null) {
-            return failure.of(attempt);
-        }
-        boolean silent = failure instanceof StreamException.Unavailable && failure.outcome() == Outcome.UNKNOWN;
-        return silent ? silence(address, Outcome.UNKNOWN, thrown) : failure;
+    /** What only the owner of a stream can tell: its tail. Fails as {@link #append} does. */
+    public CompletableFuture<TailResponse> tail(String address, TailRequest request) {
+        return owner(
+                address,
+                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).tail(request, answer));
     }
 
-    private <T> CompletableFuture<T> ask(
-            String address, Duration patience, BiConsumer<ProxiesStub, StreamObserver<T>> call) {
-        ProxiesStub proxy;
-        try {
-            proxy = proxies.computeIfAbsent(address, this::connect);
-        } catch (IllegalArgumentException noAddress) {
-            return CompletableFuture.failedFuture(silence(address, Outcome.UNKNOWN, noAddress));
+    /** As {@link #tail}, the last number of a producer. */
+    public CompletableFuture<LastSequenceResponse> lastSequence(String address, LastSequenceRequest request) {
+        return owner(
+                address,
+                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).lastSequence(request, answer));
+    }
+
+    /** What became of an append. Fails as {@link #append} does. */
+    public CompletableFuture<ResolveResponse> resolve(String address, ResolveRequest request) {
+        return owner(
+                address,
+                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).resolve(request, answer));
+    }
+
+    /** Has the owner raise the fence of its stream. Fails as {@link #append} does. */
+    public CompletableFuture<TailResponse> fence(String address, FenceRequest request) {
+        return owner(address, (peer, answer) -> admin(peer).fence(request, answer));
+    }
+
+    /** Has the owner end its stream for good. Fails as {@link #append} does. */
+    public CompletableFuture<Stream> seal(String address, StreamRequest request) {
+        return owner(address, (peer, answer) -> admin(peer).seal(request, answer));
+    }
+
+    private <T> CompletableFuture<T> owner(String address, BiConsumer<Peer, StreamObserver<T>> call) {
+        if (!links.reaches(address)) {
+            return CompletableFuture.failedFuture(unreachable(address));
         }
-        return UnaryCall.start(call, proxy.withDeadlineAfter(patience)).exceptionallyCompose(thrown -> {
-            StreamException failure = Failures.from(thrown);
-            boolean silent = failure instanceof StreamException.Unavailable && failure.outcome() == Outcome.UNKNOWN;
-            return CompletableFuture.failedFuture(silent ? silence(address, Outcome.UNKNOWN, thrown) : failure);
+        return UnaryCall.start(call, peer(address))
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(failure(address, thrown)));
+    }
+
+    // ---- connections and failures
+
+    private Peer peer(String address) {
+        return peers.computeIfAbsent(address, url -> {
+            // Every call sets its own deadline, and sessions have none.
+            GrpcClientBuilder stubs = links.calls(url)
+                    .decorator(ProxyCalls::endQuietly)
+                    .responseTimeout(Duration.ZERO)
+                    .maxResponseLength(0);
+            return new Peer(stubs.build(DataStub.class), stubs.build(AdminStub.class), stubs.build(ProxiesStub.class));
         });
     }
 
-    private record Peer(DataStub data, AdminStub admin) {}
-
-    private Peer peer(String address) {
-        return owners.computeIfAbsent(
-                address,
-                url -> new Peer(
-                        links.calls(url)
-                                .decorator(ProxyCalls::endQuietly)
-                                .responseTimeout(Duration.ZERO)
-                                .maxResponseLength(0)
-                                .build(DataStub.class),
-                        links.calls(url).responseTimeout(Duration.ofMinutes(1)).build(AdminStub.class)));
-    }
-
-    /** A proxy may end a session that is still asked through; its answer says why, and the log need not. */
+    /** A proxy can end a session while requests are still being sent. Its status says why, so nothing is logged. */
     private static HttpResponse endQuietly(HttpClient next, ClientRequestContext context, HttpRequest request)
             throws Exception {
         HttpRequest quiet = request.mapError(
@@ -249,11 +356,28 @@ public final class ProxyCalls implements OtherProxies {
         return next.execute(context, quiet);
     }
 
-    private ProxiesStub connect(String address) {
-        return links.calls(address).responseTimeout(DRAINED_MAX).build(ProxiesStub.class);
+    /** Converts the failure of a forwarded request. The outcome is NOT_APPLIED if the request was never sent. */
+    static StreamException failure(String address, Throwable thrown) {
+        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+            if (cause instanceof UnprocessedRequestException) {
+                return noResponse(address, Outcome.NOT_APPLIED, thrown);
+            }
+        }
+        AppendAttempt attempt = Failures.attempt(thrown);
+        return attempt == null ? decode(address, thrown) : Failures.from(thrown).of(attempt);
     }
 
-    private static StreamException silence(String address, Outcome outcome, Throwable cause) {
+    private static StreamException decode(String address, Throwable thrown) {
+        StreamException failure = Failures.from(thrown);
+        boolean silent = failure instanceof StreamException.Unavailable && failure.outcome() == Outcome.UNKNOWN;
+        return silent ? noResponse(address, Outcome.UNKNOWN, thrown) : failure;
+    }
+
+    private static StreamException unreachable(String address) {
+        return noResponse(address, Outcome.NOT_APPLIED, new IllegalArgumentException(address));
+    }
+
+    private static StreamException noResponse(String address, Outcome outcome, Throwable cause) {
         return new StreamException.Unavailable(outcome, "no proxy answers at %s".formatted(address), cause);
     }
 }

@@ -1,0 +1,57 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.time.Deadline;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Waits until a stream is readable up to an offset. A client can know of a record some milliseconds before the bookies
+ * learn that it is confirmed.
+ */
+public final class TailWait {
+    /** How long to wait for an offset beyond the tail before refusing it. */
+    public static final Duration CONFIRMATION_DELAY = Duration.ofMillis(200);
+
+    private static final ReaderOptions BATCHES = ReaderOptions.DEFAULT.withStored(true);
+
+    private TailWait() {}
+
+    /** Returns whether {@code failure} reports that {@code start} is a fixed offset beyond the tail. */
+    public static boolean isEarly(Throwable failure, StartPosition start) {
+        return (start.kind() == StartPosition.Kind.OFFSET || start.kind() == StartPosition.Kind.TOKEN)
+                && Futures.cause(failure) instanceof StreamException.OffsetBeyondTail;
+    }
+
+    /**
+     * Completes with true when all records before {@code offset} are readable, or with false after {@code timeout}.
+     *
+     * @param opened receives the reader that waits; closing it ends the wait
+     */
+    public static CompletableFuture<Boolean> await(
+            LogStream stream, long offset, Duration timeout, Loop loop, Consumer<StreamReader> opened) {
+        Deadline deadline = Deadline.after(loop.clock(), timeout);
+        return stream.openReader(StartPosition.tail(), BATCHES).thenCompose(reader -> {
+            opened.accept(reader);
+            return advance(reader, offset, deadline, loop).whenComplete((reached, failure) -> reader.close());
+        });
+    }
+
+    private static CompletableFuture<Boolean> advance(StreamReader reader, long offset, Deadline deadline, Loop loop) {
+        long remaining = deadline.remainingNanos(loop.clock());
+        if (reader.offset() >= offset || remaining <= 0) {
+            return CompletableFuture.completedFuture(reader.offset() >= offset);
+        }
+        return reader.next(1, 1, Duration.ofNanos(remaining))
+                .thenCompose(records -> records.endOfStream()
+                        ? CompletableFuture.completedFuture(reader.offset() >= offset)
+                        : advance(reader, offset, deadline, loop));
+    }
+}

@@ -1,0 +1,89 @@
+package io.daybook.proxy.service;
+
+import io.daybook.proxy.access.Admission;
+import io.daybook.stream.StreamException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client of one request or session: its permissions, the name under which its quota is counted, and how many
+ * proxies have forwarded the request.
+ *
+ * <p>Permissions that a request has used stay registered in its {@link Admission}, which ends a long request when they
+ * are revoked or the token expires. Close the caller when the request is over.
+ *
+ * <p>Thread safety: immutable.
+ */
+public final class Caller implements AutoCloseable {
+    private final @Nullable Admission admission;
+    private final String quotaName;
+    private final int hops;
+
+    private Caller(@Nullable Admission admission, String quotaName, int hops) {
+        this.admission = admission;
+        this.quotaName = quotaName;
+        this.hops = hops;
+    }
+
+    /**
+     * Returns a caller that may do everything, for a port without authentication.
+     *
+     * @param address the client's IP address, which names its quota
+     */
+    public static Caller unrestricted(String address) {
+        return new Caller(null, address, 0);
+    }
+
+    /**
+     * Returns a caller that may do what the access rules permit. Takes ownership of {@code admission}.
+     *
+     * @param address the client's IP address
+     */
+    public static Caller authenticated(Admission admission, String address) {
+        return new Caller(
+                admission, admission.who().trusted() ? address : admission.who().principal(), 0);
+    }
+
+    /**
+     * Returns this caller for a request that another proxy may have forwarded. Both callers share one admission.
+     *
+     * @param hops how many proxies have forwarded the request, as an unsigned number
+     * @param origin the quota name of the original client, or empty. An authenticated client that is not a proxy cannot
+     *     choose its quota name.
+     */
+    public Caller forwarded(int hops, String origin) {
+        boolean mayNameOrigin = admission == null || admission.who().trusted();
+        return new Caller(
+                admission,
+                mayNameOrigin && !origin.isEmpty() ? origin : quotaName,
+                hops < 0 ? Integer.MAX_VALUE : hops);
+    }
+
+    /**
+     * Checks that this caller may perform an operation. The service does this for every operation. An adapter can call
+     * it earlier, to refuse a request before it reads or decodes the body.
+     *
+     * @param stream the name of the stream, the prefix for {@link Operation#LIST}, or empty if the operation has neither
+     * @throws StreamException.Denied if the access rules do not permit it
+     */
+    public void authorize(Operation operation, String stream) {
+        if (admission != null) {
+            admission.demand(operation.demands(stream));
+        }
+    }
+
+    String quotaName() {
+        return quotaName;
+    }
+
+    int hops() {
+        return hops;
+    }
+
+    /** Stops checking the permissions of the request. */
+    @Override
+    public void close() {
+        if (admission != null) {
+            admission.close();
+        }
+    }
+}

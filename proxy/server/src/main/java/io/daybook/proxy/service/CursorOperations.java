@@ -1,0 +1,185 @@
+package io.daybook.proxy.service;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+
+/** The operations on cursors. See {@link StreamService} for what all operations have in common. */
+public final class CursorOperations {
+    /** Short, so that a proxy that crashes during a single commit does not keep consumers waiting. */
+    private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
+
+    /** How long a single commit waits for a live holder, which may be a single commit through another proxy. */
+    private static final Duration LIVE_HOLDER_WAIT = Duration.ofSeconds(2);
+
+    /** A holder that has not renewed its lease for this long has probably crashed. */
+    private static final Duration STALE_AFTER = CursorOptions.DEFAULT.lease();
+
+    /** Long enough to see the default lease expire. */
+    private static final Duration STALE_HOLDER_WAIT = STALE_AFTER.plusSeconds(10);
+
+    private final StreamRequests requests;
+    private final Loop loop;
+    private final Dispatcher dispatcher;
+    private final SerialQueues commits;
+
+    CursorOperations(Serving serving, Dispatcher dispatcher) {
+        this.requests = serving.streams();
+        this.loop = serving.loop();
+        this.dispatcher = dispatcher;
+        this.commits = new SerialQueues(loop);
+    }
+
+    /** Lists the cursors of a stream, sorted by name. Unlike {@link #listWithLag}, this needs no bookies. */
+    public CompletableFuture<List<CursorInfo>> list(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller, Operation.CURSOR, stream, cleanup -> open(stream).thenCompose(LogStream::cursors));
+    }
+
+    /** Lists the cursors of a stream with their lag, sorted by name. */
+    public CompletableFuture<List<CursorStatus>> listWithLag(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller,
+                Operation.CURSOR,
+                stream,
+                cleanup -> open(stream)
+                        .thenCompose(found -> found.cursors()
+                                .thenCombine(
+                                        found.tail(),
+                                        (cursors, tail) -> cursors.stream()
+                                                .map(cursor -> status(cursor, tail))
+                                                .toList())));
+    }
+
+    /** Returns one cursor with its lag. Fails with NotFound. */
+    public CompletableFuture<CursorStatus> get(Caller caller, StreamRef stream, String cursor) {
+        return dispatcher.run(
+                caller, Operation.CURSOR, stream, cleanup -> open(stream).thenCompose(found -> get(found, cursor)));
+    }
+
+    /**
+     * Acquires a cursor, and creates it if it does not exist. Waits while another consumer holds it, unless the options
+     * say to take it over. The adapter releases the cursor.
+     */
+    public CompletableFuture<StreamCursor> hold(Caller caller, StreamRef stream, String cursor, CursorOptions options) {
+        return dispatcher.run(
+                caller,
+                Operation.CURSOR,
+                stream,
+                cleanup -> open(stream).thenCompose(found -> acquire(found, cursor, options, cleanup)));
+    }
+
+    /**
+     * Moves a cursor without holding it, and creates it if it does not exist. Fails with CursorFenced while a consumer
+     * holds the cursor. If that consumer has crashed, the request waits for its lease to expire.
+     *
+     * @param reset whether the cursor may move back; otherwise that fails with Invalid
+     * @param takeOver whether to fence a consumer that holds the cursor instead of failing
+     */
+    public CompletableFuture<CursorStatus> commit(
+            Caller caller, StreamRef stream, String cursor, long offset, boolean reset, boolean takeOver) {
+        return dispatcher.run(caller, Operation.CURSOR, stream, cleanup -> {
+            if (offset < 0) {
+                throw new StreamException.Invalid("the offset of a cursor must be 0 or more, not %d".formatted(offset));
+            }
+            return open(stream)
+                    .thenCompose(found -> commits.run(
+                                    found.id() + "/" + cursor,
+                                    cleanup,
+                                    () -> acquireBriefly(found, cursor, takeOver, cleanup)
+                                            .thenCompose(held -> moveAndRelease(held, offset, reset)))
+                            .thenCompose(moved -> get(found, cursor)));
+        });
+    }
+
+    /**
+     * Deletes a cursor, and returns whether it existed.
+     *
+     * @param nameVersion see {@link StreamOperations}
+     */
+    public CompletableFuture<Boolean> delete(Caller caller, StreamRef stream, String cursor, OptionalLong nameVersion) {
+        return dispatcher.run(
+                caller,
+                Operation.CURSOR,
+                stream,
+                cleanup -> requests.deleteCursor(stream.name(), stream.idOrZero(), cursor, nameVersion));
+    }
+
+    private static CompletableFuture<StreamCursor> acquire(
+            LogStream stream, String cursor, CursorOptions options, Cleanup cleanup) {
+        CompletableFuture<StreamCursor> acquired = stream.openCursor(cursor, options);
+        cleanup.add(() -> {
+            acquired.cancel(false);
+            acquired.thenAccept(StreamCursor::close);
+        });
+        return acquired;
+    }
+
+    /** The clock only chooses how long to wait. The cursor's lease decides whether its holder is gone. */
+    private CompletableFuture<StreamCursor> acquireBriefly(
+            LogStream stream, String cursor, boolean takeOver, Cleanup cleanup) {
+        return find(stream, cursor).thenCompose(existing -> {
+            CursorOptions options = CursorOptions.DEFAULT
+                    .withLease(COMMIT_LEASE)
+                    .withTakeOver(takeOver)
+                    .withKept(existing.map(CursorInfo::kept).orElse(true));
+            boolean live = !takeOver && existing.filter(this::hasLiveHolder).isPresent();
+            Duration wait = live ? LIVE_HOLDER_WAIT : STALE_HOLDER_WAIT;
+            return Async.withTimeout(loop, wait, "acquiring a cursor", acquire(stream, cursor, options, cleanup))
+                    .recoverWith(
+                            TimeoutException.class,
+                            timeout -> CompletableFuture.failedFuture(new StreamException.CursorFenced(
+                                    ("cursor '%s' of stream %s is held by a consumer; commit through that consumer,"
+                                                    + " stop it, or take the cursor over")
+                                            .formatted(cursor, stream.name()))));
+        });
+    }
+
+    private boolean hasLiveHolder(CursorInfo cursor) {
+        return !cursor.holder().isEmpty() && loop.clock().millis() - cursor.updatedMillis() < STALE_AFTER.toMillis();
+    }
+
+    private static CompletableFuture<Void> moveAndRelease(StreamCursor cursor, long offset, boolean reset) {
+        CompletableFuture<Void> moved = reset ? cursor.reset(offset) : cursor.commit(offset);
+        // The move decides the outcome: a cursor that could not be released is free when its short lease expires.
+        return cursor.release().handle((released, failure) -> moved).thenCompose(outcome -> outcome);
+    }
+
+    private static CompletableFuture<CursorStatus> get(LogStream stream, String cursor) {
+        return find(stream, cursor)
+                .thenCombine(
+                        stream.tail(),
+                        (found, tail) -> status(
+                                found.orElseThrow(() -> new StreamException.NotFound(
+                                        "stream %s has no cursor '%s'; commit an offset to create it"
+                                                .formatted(stream.name(), cursor))),
+                                tail));
+    }
+
+    private static CompletableFuture<Optional<CursorInfo>> find(LogStream stream, String cursor) {
+        return stream.cursors()
+                .thenApply(cursors -> cursors.stream()
+                        .filter(each -> each.name().equals(cursor))
+                        .findFirst());
+    }
+
+    private static CursorStatus status(CursorInfo cursor, long tail) {
+        return new CursorStatus(cursor, Math.max(0, tail - cursor.offset()));
+    }
+
+    private CompletableFuture<LogStream> open(StreamRef stream) {
+        return requests.open(stream.name(), stream.idOrZero());
+    }
+}

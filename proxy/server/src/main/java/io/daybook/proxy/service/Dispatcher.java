@@ -1,0 +1,77 @@
+package io.daybook.proxy.service;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+
+/** Runs operations: authorizes them first, connects their cancellation, and normalizes their failures. */
+final class Dispatcher {
+    private final Namespace namespace;
+
+    Dispatcher(Namespace namespace) {
+        this.namespace = namespace;
+    }
+
+    /** Runs an operation on an existing stream. If the stream was renamed, the failure reports its new name. */
+    <T> CompletableFuture<T> run(
+            Caller caller, Operation operation, StreamRef stream, Function<Cleanup, CompletableFuture<T>> body) {
+        return run(caller, operation, stream.name(), cleanup -> reportRename(stream, body.apply(cleanup)));
+    }
+
+    /** Runs an operation. For {@code name}, see {@link Caller#authorize}. */
+    <T> CompletableFuture<T> run(
+            Caller caller, Operation operation, String name, Function<Cleanup, CompletableFuture<T>> body) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        try {
+            caller.authorize(operation, name);
+            body.apply(new Cleanup(result)).whenComplete((value, failure) -> {
+                if (failure == null) {
+                    result.complete(value);
+                } else {
+                    result.completeExceptionally(normalize(failure));
+                }
+            });
+        } catch (RuntimeException failure) {
+            result.completeExceptionally(normalize(failure));
+        }
+        return result;
+    }
+
+    /** Unwraps a failure. A loop that has ended is not a bug, but a proxy that is shutting down. */
+    static Throwable normalize(Throwable thrown) {
+        Throwable failure = Futures.cause(thrown);
+        return failure instanceof RejectedExecutionException
+                ? new StreamException.Unavailable(
+                        Outcome.UNKNOWN, "this proxy is shutting down; retry at another proxy", failure)
+                : failure;
+    }
+
+    /** Returns {@code result}, with the new name in its failure if the stream is missing because of a rename. */
+    <T> CompletableFuture<T> reportRename(StreamRef stream, CompletableFuture<T> result) {
+        if (stream.id().isEmpty()) {
+            return result;
+        }
+        return result.exceptionallyCompose(thrown -> {
+            Throwable failure = normalize(thrown);
+            if (!(failure instanceof StreamException.NotFound || failure instanceof StreamException.Deleted)) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            StreamException missing = (StreamException) failure;
+            return namespace.find(stream.id().get()).handle((found, lookupFailure) -> {
+                if (found != null) {
+                    // Under the same name, something else is missing, such as a cursor.
+                    throw found.name().equals(stream.name()) ? missing : Renamed.failure(missing, found.name());
+                }
+                if (missing.outcome() == Outcome.NOT_APPLIED
+                        && Futures.cause(lookupFailure) instanceof StreamException.Unavailable unavailable) {
+                    throw unavailable;
+                }
+                throw missing;
+            });
+        });
+    }
+}

@@ -1,0 +1,22 @@
+package io.daybook.proxy.service;
+
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import java.util.OptionalLong;
+
+/**
+ * A request to follow a stream.
+ *
+ * @param from where to start
+ * @param options which missing records to skip, and whether to return stored batches
+ * @param limit the most records in each page; lowered to {@link ServiceLimits#RECORDS_MAX}
+ * @param until if present, the reader ends before this offset
+ * @param toTail whether the reader ends where the stream ends when it is opened
+ */
+public record FollowQuery(StartPosition from, ReaderOptions options, long limit, OptionalLong until, boolean toTail) {
+
+    /** Follows a stream until it is sealed, and fails if records are missing. */
+    public static FollowQuery of(StartPosition from, long limit) {
+        return new FollowQuery(from, ReaderOptions.DEFAULT, limit, OptionalLong.empty(), false);
+    }
+}

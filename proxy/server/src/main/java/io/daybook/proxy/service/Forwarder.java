@@ -1,0 +1,49 @@
+package io.daybook.proxy.service;
+
+import io.daybook.stream.AppendAttempt;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Sends a request to the proxy that owns its stream.
+ *
+ * <p>A call fails with the owner's failure, or with Unavailable if the owner does not respond. The outcome is then
+ * NOT_APPLIED only if the request was certainly not sent. Implementations are safe from any thread.
+ */
+public interface Forwarder {
+
+    /**
+     * The destination and origin of a forwarded request.
+     *
+     * @param address the URL of the owner
+     * @param name the name of the stream
+     * @param id the id of the stream
+     * @param hops how many proxies have forwarded the request, including this one
+     * @param quotaName the quota name of the original client
+     */
+    record Route(String address, String name, StreamId id, int hops, String quotaName) {}
+
+    /** Forwards {@link WriteOperations#append}. */
+    CompletableFuture<AppendResult> append(Route route, List<LogRecord> records, AppendOptions options);
+
+    /** Forwards {@link WriteOperations#tail}. */
+    CompletableFuture<StreamTail> tail(Route route);
+
+    /** Forwards {@link WriteOperations#lastSequence}. */
+    CompletableFuture<OptionalLong> lastSequence(Route route, long producer);
+
+    /** Forwards {@link WriteOperations#resolve}. */
+    CompletableFuture<OptionalLong> resolve(Route route, AppendAttempt attempt);
+
+    /** Forwards {@link WriteOperations#fence}. */
+    CompletableFuture<Long> fence(Route route, long fence);
+
+    /** Forwards {@link WriteOperations#seal}. */
+    CompletableFuture<StreamInfo> seal(Route route);
+}

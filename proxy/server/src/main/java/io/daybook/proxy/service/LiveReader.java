@@ -1,0 +1,63 @@
+package io.daybook.proxy.service;
+
+import io.daybook.proxy.owned.SharedTails;
+import io.daybook.stream.Records;
+import io.daybook.stream.StreamReader;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Follows a stream page by page. Readers near the tail of the same stream share their reads.
+ *
+ * <p>Thread safety: safe from any thread, with one {@link #next} outstanding at a time.
+ */
+public final class LiveReader implements AutoCloseable {
+    private final StreamReader reader;
+    private final int recordsMax;
+    private final long until;
+    private volatile boolean endOfStream;
+
+    LiveReader(StreamReader reader, int recordsMax, long until) {
+        this.reader = reader;
+        this.recordsMax = recordsMax;
+        this.until = until;
+    }
+
+    /** Returns a page without records that says where this reader is. */
+    public Page position() {
+        return page(Records.NONE);
+    }
+
+    /** Returns whether this reader has reached the end of a sealed stream, or the end that its query asked for. */
+    public boolean isFinished() {
+        return endOfStream || reader.offset() >= until;
+    }
+
+    /**
+     * Reads the next page, which is empty if no record arrives within {@link ServiceLimits#HEARTBEAT_INTERVAL}. Must not
+     * be called once the reader {@linkplain #isFinished is finished}. To stop waiting, close the reader.
+     */
+    public CompletableFuture<Page> next() {
+        int limit = (int) Math.min(recordsMax, until - reader.offset());
+        try {
+            return reader.next(limit, ServiceLimits.LIVE_PAGE_BYTES_MAX, ServiceLimits.HEARTBEAT_INTERVAL)
+                    .thenApply(records -> {
+                        endOfStream = records.endOfStream();
+                        return page(records);
+                    })
+                    .exceptionallyCompose(failure -> CompletableFuture.failedFuture(Dispatcher.normalize(failure)));
+        } catch (RejectedExecutionException shuttingDown) {
+            return CompletableFuture.failedFuture(Dispatcher.normalize(shuttingDown));
+        }
+    }
+
+    private Page page(Records records) {
+        return new Page(reader.stream(), records, reader.offset(), SharedTails.tail(reader));
+    }
+
+    /** Releases the reader's buffers. Closing twice is harmless. */
+    @Override
+    public void close() {
+        reader.close();
+    }
+}

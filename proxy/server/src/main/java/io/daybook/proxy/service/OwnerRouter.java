@@ -1,0 +1,65 @@
+package io.daybook.proxy.service;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.owned.Refusals;
+import io.daybook.proxy.service.Forwarder.Route;
+import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Serves a request at this proxy, or forwards it to the proxy that owns the stream. Safe from any thread. */
+final class OwnerRouter {
+    private final OwnedStreams owned;
+
+    OwnerRouter(OwnedStreams owned) {
+        this.owned = owned;
+    }
+
+    /**
+     * Resolves the name once, so that all attempts address the same stream, and tries the request here. If another
+     * proxy owns the stream, the request is forwarded. If that proxy is unreachable or has given up the stream, the
+     * request is served here once the stream is free.
+     *
+     * @param bytes how much memory the request holds while it waits
+     */
+    <T> CompletableFuture<T> route(
+            Caller caller,
+            StreamRef stream,
+            long bytes,
+            Function<Target, CompletableFuture<T>> local,
+            Function<Route, CompletableFuture<T>> remote) {
+        Target named = new Target(stream.name(), stream.idOrZero(), "").by(caller.quotaName());
+        return owned.identify(named, bytes)
+                .thenCompose(target -> local.apply(target).exceptionallyCompose(failure -> {
+                    String owner = Redirects.proxyBehind(failure);
+                    if (owner.isEmpty() || caller.hops() >= ServiceLimits.HOPS_MAX) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    Route route = new Route(
+                            owner, target.name(), new StreamId(target.id()), caller.hops() + 1, caller.quotaName());
+                    return remote.apply(route)
+                            .exceptionallyCompose(remoteFailure -> wasNotServed(remoteFailure)
+                                    ? local.apply(target.withGone(owner))
+                                    : CompletableFuture.failedFuture(remoteFailure));
+                }))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(retriableIfMoving(failure)));
+    }
+
+    private static boolean wasNotServed(Throwable failure) {
+        return Futures.cause(failure) instanceof StreamException.Unavailable unavailable
+                && unavailable.outcome() == Outcome.NOT_APPLIED;
+    }
+
+    /** A request that was not applied because its stream moved to another proxy is not in conflict with anything. */
+    private static Throwable retriableIfMoving(Throwable failure) {
+        String owner = Redirects.proxyBehind(failure);
+        return !owner.isEmpty() && Futures.cause(failure) instanceof StreamException.OwnershipLost
+                ? Refusals.ownedBy(owner)
+                : failure;
+    }
+}

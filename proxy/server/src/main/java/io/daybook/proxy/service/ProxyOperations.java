@@ -1,0 +1,70 @@
+package io.daybook.proxy.service;
+
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.wire.ProxyState;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * The operations that operators and other proxies use to inspect this proxy and to move streams. See {@link
+ * StreamService} for what all operations have in common.
+ */
+public final class ProxyOperations {
+    private final OwnedStreams owned;
+    private final Dispatcher dispatcher;
+
+    ProxyOperations(OwnedStreams owned, Dispatcher dispatcher) {
+        this.owned = owned;
+        this.dispatcher = dispatcher;
+    }
+
+    /** Returns the state of this proxy. */
+    public CompletableFuture<ProxyState> state(Caller caller) {
+        return dispatcher.run(caller, Operation.LIST_PROXIES, "", cleanup -> owned.state());
+    }
+
+    /** Returns the states of all proxies that respond, this one first. */
+    public CompletableFuture<List<ProxyState>> list(Caller caller) {
+        return dispatcher.run(caller, Operation.LIST_PROXIES, "", cleanup -> owned.states());
+    }
+
+    /** Returns the sorted names of the streams that this proxy owns. */
+    public CompletableFuture<List<String>> ownedStreams(Caller caller) {
+        return dispatcher.run(caller, Operation.LIST_OWNED, "", cleanup -> owned.names());
+    }
+
+    /** Hands all streams to other proxies, and accepts no more until {@link #resume}. */
+    public CompletableFuture<ProxyState> drain(Caller caller) {
+        return change(caller, Operation.DRAIN, "", owned::drain);
+    }
+
+    /** Accepts streams again. */
+    public CompletableFuture<ProxyState> resume(Caller caller) {
+        return change(caller, Operation.DRAIN, "", owned::resume);
+    }
+
+    /**
+     * Becomes the owner of a stream that has none.
+     *
+     * @param handedOver whether the caller is the proxy that has owned the stream until now
+     */
+    public CompletableFuture<ProxyState> take(Caller caller, String stream, boolean handedOver) {
+        return change(caller, Operation.MOVE, stream, () -> owned.take(stream, handedOver));
+    }
+
+    /** Becomes the owner of a stream, also if another proxy owns it. */
+    public CompletableFuture<ProxyState> fetch(Caller caller, String stream) {
+        return change(caller, Operation.MOVE, stream, () -> owned.fetch(stream));
+    }
+
+    /** Hands a stream that this proxy owns to the proxy with the URL {@code to}. */
+    public CompletableFuture<ProxyState> give(Caller caller, String stream, String to) {
+        return change(caller, Operation.MOVE, stream, () -> owned.give(stream, to));
+    }
+
+    private CompletableFuture<ProxyState> change(
+            Caller caller, Operation operation, String stream, Supplier<CompletableFuture<Void>> step) {
+        return dispatcher.run(caller, operation, stream, cleanup -> step.get().thenCompose(done -> owned.state()));
+    }
+}

@@ -1,0 +1,92 @@
+package io.daybook.proxy.service;
+
+import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.PositionToken;
+import io.daybook.stream.StartPosition;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The operations that read records. Any proxy serves them from the bookies. See {@link StreamService} for what all
+ * operations have in common.
+ */
+public final class ReadOperations {
+    private final StreamRequests requests;
+    private final Serving serving;
+    private final Dispatcher dispatcher;
+
+    ReadOperations(Serving serving, Dispatcher dispatcher) {
+        this.requests = serving.streams();
+        this.serving = serving;
+        this.dispatcher = dispatcher;
+    }
+
+    /** Reads one page. The adapter allows it {@link ServiceLimits#readTimeout}. */
+    public CompletableFuture<Page> read(Caller caller, StreamRef stream, PageQuery query) {
+        return dispatcher.run(caller, Operation.READ, stream, cleanup -> {
+            ServiceLimits.checkWait(query.maxWait());
+            return open(stream)
+                    .thenCompose(found -> new PageReader(found, query, serving.loop(), cleanup).read())
+                    .thenApply(page -> {
+                        serving.countDelivered(page.records());
+                        return page;
+                    });
+        });
+    }
+
+    /** Opens a reader that follows a stream. The adapter closes it. */
+    public CompletableFuture<LiveReader> follow(Caller caller, StreamRef stream, FollowQuery query) {
+        return dispatcher.run(caller, Operation.READ, stream, cleanup -> {
+            int limit = ServiceLimits.records(query.limit());
+            return open(stream)
+                    .thenCompose(found -> end(found, query)
+                            .thenCompose(until -> serving.tails()
+                                    .open(found, query.from(), query.options())
+                                    .thenApply(reader -> {
+                                        cleanup.add(reader);
+                                        return new LiveReader(reader, limit, until);
+                                    })));
+        });
+    }
+
+    private static CompletableFuture<Long> end(LogStream stream, FollowQuery query) {
+        long until = query.until().orElse(Long.MAX_VALUE);
+        return query.toTail()
+                ? stream.tail().thenApply(tail -> Math.min(tail, until))
+                : CompletableFuture.completedFuture(until);
+    }
+
+    /** Returns the offset that a position refers to now, as a token. */
+    public CompletableFuture<PositionToken> resolve(Caller caller, StreamRef stream, StartPosition position) {
+        return dispatcher.run(
+                caller,
+                Operation.READ,
+                stream,
+                cleanup -> open(stream)
+                        .thenCompose(found -> found.openReader(position))
+                        .thenApply(reader -> {
+                            try (reader) {
+                                return reader.position();
+                            }
+                        }));
+    }
+
+    /**
+     * Returns the end of a stream as the bookies know it. This needs no owner, but can be some milliseconds behind
+     * {@link WriteOperations#tail}.
+     */
+    public CompletableFuture<StreamTail> committedTail(Caller caller, StreamRef stream) {
+        return dispatcher.run(caller, Operation.TAIL, stream, cleanup -> committedTail(open(stream)));
+    }
+
+    static CompletableFuture<StreamTail> committedTail(CompletableFuture<LogStream> stream) {
+        return stream.thenCompose(LogStream::describe)
+                .thenApply(info -> new StreamTail(info.tail(), OptionalLong.of(info.head()), info.sealed()));
+    }
+
+    private CompletableFuture<LogStream> open(StreamRef stream) {
+        return requests.open(stream.name(), stream.idOrZero());
+    }
+}

@@ -1,0 +1,83 @@
+package io.daybook.proxy.service;
+
+import io.daybook.proxy.owned.OtherProxies;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+
+/**
+ * The limits of requests, for all protocols.
+ *
+ * <p>One rule applies. The number of records to read is an upper bound, and every response says where to continue, so
+ * a larger number is lowered to the maximum. Any other value that is out of range is refused with Invalid, because the
+ * client could not tell that it had been changed.
+ */
+public final class ServiceLimits {
+    /** The largest request, after decompression. */
+    public static final int REQUEST_BYTES_MAX = 8 << 20;
+
+    /** The time limit of a request that is not a session, not counting the time that it asks to wait for records. */
+    public static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
+
+    /** The most names in one page of a list. */
+    public static final int NAMES_MAX = 1_000;
+
+    /** The most records in one page. */
+    public static final int RECORDS_MAX = 10_000;
+
+    /** A page ends with the record that brings its content to this size. */
+    public static final int PAGE_BYTES_MAX = 4 << 20;
+
+    /** The same limit for each page of a {@link LiveReader}. */
+    public static final int LIVE_PAGE_BYTES_MAX = 256 << 10;
+
+    /** The longest time that a read can wait for its first record. */
+    public static final Duration WAIT_MAX = Duration.ofMinutes(5);
+
+    /** A {@link LiveReader} returns an empty page after this long without records. */
+    public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
+
+    /** An adapter stops reading from an append session that has this many requests in flight. */
+    public static final int SESSION_APPENDS_MAX = 16;
+
+    /** An adapter stops reading from an append session that has this many bytes in flight. */
+    public static final long SESSION_BYTES_MAX = 8 << 20;
+
+    /** An adapter stops reading from a cursor session that has this many commits in flight. */
+    public static final int SESSION_COMMITS_MAX = 10_000;
+
+    /** How often a request can be forwarded. */
+    public static final int HOPS_MAX = OtherProxies.HOPS_MAX;
+
+    private ServiceLimits() {}
+
+    /**
+     * Returns the time limit of a read that waits up to {@code wait} for records.
+     *
+     * @throws StreamException.Invalid if {@code wait} is out of range
+     */
+    public static Duration readTimeout(Duration wait) {
+        return REQUEST_TIMEOUT.plus(checkWait(wait));
+    }
+
+    static Duration checkWait(Duration wait) {
+        if (wait.isNegative() || wait.compareTo(WAIT_MAX) > 0) {
+            throw new StreamException.Invalid(
+                    "the time to wait must be 0 to %d ms, not %d".formatted(WAIT_MAX.toMillis(), wait.toMillis()));
+        }
+        return wait;
+    }
+
+    static int records(long limit) {
+        if (limit < 1) {
+            throw new StreamException.Invalid("limit must be at least 1, not %d".formatted(limit));
+        }
+        return (int) Math.min(limit, RECORDS_MAX);
+    }
+
+    static int names(long limit) {
+        if (limit < 1 || limit > NAMES_MAX) {
+            throw new StreamException.Invalid("limit must be 1 to %d, not %d".formatted(NAMES_MAX, limit));
+        }
+        return (int) limit;
+    }
+}

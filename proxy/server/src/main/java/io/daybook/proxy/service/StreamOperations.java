@@ -1,0 +1,237 @@
+package io.daybook.proxy.service;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.namespace.Namespace;
+import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+
+/**
+ * The operations on streams that need no owner. See {@link StreamService} for what all operations have in common.
+ *
+ * <p>A {@code nameVersion} makes a request safe to retry: see {@link Namespace#stream}. Without one, the request is
+ * unconditional.
+ */
+public final class StreamOperations {
+    private static final int CONFIGURE_ATTEMPTS_MAX = 20;
+    private static final String DEFAULTS_QUEUE = "defaults";
+
+    private final Namespace namespace;
+    private final StreamRequests requests;
+    private final Dispatcher dispatcher;
+    private final SerialQueues updates;
+
+    StreamOperations(Serving serving, Dispatcher dispatcher) {
+        this.namespace = serving.namespace();
+        this.requests = serving.streams();
+        this.dispatcher = dispatcher;
+        this.updates = new SerialQueues(serving.loop());
+    }
+
+    /**
+     * Lists the names that start with {@code prefix} and sort after {@code after}; both can be empty.
+     *
+     * @param limit 1 to {@link ServiceLimits#NAMES_MAX}
+     */
+    public CompletableFuture<NamePage> list(Caller caller, String prefix, String after, long limit) {
+        return dispatcher.run(caller, Operation.LIST, prefix, cleanup -> {
+            int most = ServiceLimits.names(limit);
+            return namespace
+                    .list(prefix, after, most)
+                    .thenApply(names -> new NamePage(
+                            names, names.size() == most ? Optional.of(names.get(most - 1)) : Optional.empty()));
+        });
+    }
+
+    /**
+     * Calls {@code changed} soon after streams were created, renamed or deleted, and possibly at other times. It must
+     * not block.
+     *
+     * @return a future that never completes normally; cancel it to stop watching
+     */
+    public CompletableFuture<Void> watch(Caller caller, Runnable changed) {
+        return dispatcher.run(caller, Operation.WATCH, "", cleanup -> {
+            AutoCloseable watch = namespace.watch(changed);
+            cleanup.add(() -> stop(watch));
+            return new CompletableFuture<>();
+        });
+    }
+
+    private static void stop(AutoCloseable watch) {
+        try {
+            watch.close();
+        } catch (Exception unexpected) {
+            throw new IllegalStateException("cannot stop watching the namespace", unexpected);
+        }
+    }
+
+    /** Creates a stream. Settings that are not set take the defaults of the namespace. */
+    public CompletableFuture<StreamInfo> create(
+            Caller caller, String name, StreamSettings settings, OptionalLong nameVersion) {
+        return dispatcher.run(
+                caller,
+                Operation.CREATE,
+                name,
+                cleanup -> withDefaults(settings)
+                        .thenCompose(config -> namespace.createAtVersion(name, config, nameVersion))
+                        .thenCompose(LogStream::describe));
+    }
+
+    private CompletableFuture<StreamConfig> withDefaults(StreamSettings settings) {
+        return settings.isComplete()
+                ? CompletableFuture.completedFuture(settings.applyTo(StreamConfig.DEFAULT))
+                : namespace.defaults().thenApply(settings::applyTo);
+    }
+
+    /** Describes a stream, with its configuration and committed tail. */
+    public CompletableFuture<StreamInfo> describe(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller, Operation.DESCRIBE, stream, cleanup -> open(stream).thenCompose(LogStream::describe));
+    }
+
+    /** Returns the id of a stream. Unlike {@link #describe}, this needs no bookies. */
+    public CompletableFuture<StreamId> identify(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller, Operation.DESCRIBE, stream, cleanup -> open(stream).thenApply(LogStream::id));
+    }
+
+    /** Changes the settings that are set in {@code changes}. Concurrent changes of other settings are preserved. */
+    public CompletableFuture<StreamInfo> configure(Caller caller, StreamRef stream, StreamSettings changes) {
+        return configure(caller, stream, new StreamSettings(), changes, OptionalLong.empty());
+    }
+
+    /**
+     * Changes the settings that are set in {@code changes}, if the stream has those that are set in {@code expected}.
+     * Otherwise fails with Invalid, unless the stream has the new settings already.
+     */
+    public CompletableFuture<StreamInfo> configure(
+            Caller caller,
+            StreamRef stream,
+            StreamSettings expected,
+            StreamSettings changes,
+            OptionalLong nameVersion) {
+        UnaryOperator<StreamConfig> change = current -> {
+            StreamConfig next = changes.applyTo(current);
+            if (!next.equals(current) && !expected.applyTo(current).equals(current)) {
+                throw new StreamException.Invalid(
+                        "another request has changed the configuration of stream %s; read it again and retry"
+                                .formatted(stream.name()));
+            }
+            return next;
+        };
+        return dispatcher.run(
+                caller,
+                Operation.CONFIGURE,
+                stream,
+                cleanup -> open(stream).thenCompose(found -> {
+                    LogStream guarded = namespace.stream(stream.name(), found.id(), nameVersion);
+                    return updates.run(found.id().toString(), cleanup, () -> configure(guarded, change, 1));
+                }));
+    }
+
+    /** Applies {@code change} again if another process has changed the configuration between its read and its write. */
+    private static CompletableFuture<StreamInfo> configure(
+            LogStream stream, UnaryOperator<StreamConfig> change, int attempt) {
+        AtomicBoolean accepted = new AtomicBoolean();
+        return stream.configure(current -> {
+                    StreamConfig next = change.apply(current);
+                    // The namespace refuses a change of these two with Invalid too, which is permanent.
+                    accepted.set(
+                            next.txidMode() == current.txidMode() && next.initialOffset() == current.initialOffset());
+                    return next;
+                })
+                .exceptionallyCompose(failure -> {
+                    if (!accepted.get() || !(Futures.cause(failure) instanceof StreamException.Invalid)) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    if (attempt == CONFIGURE_ATTEMPTS_MAX) {
+                        throw new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED,
+                                "other requests keep changing the configuration of stream %s; retry later"
+                                        .formatted(stream.name()),
+                                failure);
+                    }
+                    return configure(stream, change, attempt + 1);
+                });
+    }
+
+    /** Returns the default configuration of new streams. */
+    public CompletableFuture<StreamConfig> defaults(Caller caller) {
+        return dispatcher.run(caller, Operation.GET_DEFAULTS, "", cleanup -> namespace.defaults());
+    }
+
+    /**
+     * Changes the default configuration of new streams, and returns it. Of two concurrent changes through different
+     * proxies, one can overwrite the other.
+     */
+    public CompletableFuture<StreamConfig> setDefaults(Caller caller, StreamSettings changes) {
+        return dispatcher.run(
+                caller,
+                Operation.SET_DEFAULTS,
+                "",
+                cleanup -> updates.run(
+                        DEFAULTS_QUEUE,
+                        cleanup,
+                        () -> withDefaults(changes)
+                                .thenCompose(next -> namespace.setDefaults(next).thenApply(done -> next))));
+    }
+
+    /** Renames a stream. A request with an id also succeeds if the stream is called {@code next} already. */
+    public CompletableFuture<Void> rename(Caller caller, StreamRef stream, String next, OptionalLong nameVersion) {
+        return dispatcher.run(caller, Operation.RENAME, stream.name(), cleanup -> {
+            caller.authorize(Operation.CREATE, next);
+            return requests.rename(stream.name(), stream.idOrZero(), next, nameVersion);
+        });
+    }
+
+    /** Deletes a stream, and describes it as it was. A request with an id can be repeated. */
+    public CompletableFuture<StreamInfo> delete(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller, Operation.DELETE, stream.name(), cleanup -> requests.delete(stream.name(), stream.idOrZero()));
+    }
+
+    /**
+     * Deletes the records before a position.
+     *
+     * @param fixedPositionOnly whether a position that can move, such as the tail, is only resolved: the request then
+     *     fails with ConditionFailed and the offset
+     * @param clientMillis the time on the client's clock, if {@code before} is a time that was computed from that clock
+     */
+    public CompletableFuture<StreamInfo> truncate(
+            Caller caller,
+            StreamRef stream,
+            StartPosition before,
+            boolean fixedPositionOnly,
+            OptionalLong clientMillis) {
+        return dispatcher.run(
+                caller,
+                Operation.TRUNCATE,
+                stream,
+                cleanup ->
+                        requests.truncate(stream.name(), stream.idOrZero(), before, fixedPositionOnly, clientMillis));
+    }
+
+    /** Marks a segment whose bookies are permanently gone as lost, so that the stream can be written again. */
+    public CompletableFuture<StreamInfo> forceClose(Caller caller, StreamRef stream, long segment) {
+        return dispatcher.run(
+                caller,
+                Operation.FORCE_CLOSE,
+                stream,
+                cleanup -> open(stream).thenCompose(found -> found.forceClose(segment)));
+    }
+
+    private CompletableFuture<LogStream> open(StreamRef stream) {
+        return requests.open(stream.name(), stream.idOrZero());
+    }
+}

@@ -1,0 +1,65 @@
+package io.daybook.proxy.service;
+
+import io.daybook.proxy.owned.Serving;
+import io.daybook.stream.StreamException;
+
+/**
+ * The entry point for protocol adapters: all operations of a proxy, grouped by subject.
+ *
+ * <p>Every operation checks the permissions of its {@link Caller} (see {@link Operation}), applies the {@link
+ * ServiceLimits}, and is forwarded to the owner of the stream if only the owner can serve it.
+ *
+ * <p>A method that returns a future does not throw. The future fails with a {@link StreamException}; any other failure
+ * is a bug. It can complete on any thread, so its stages must not block. Cancel <i>that</i> future, not one derived
+ * from it, when the client has gone: this releases the readers, timers and waits of the operation. A write that has
+ * started is not undone.
+ *
+ * <p>Thread safety: safe from any thread.
+ */
+public final class StreamService {
+    private final StreamOperations streams;
+    private final WriteOperations writes;
+    private final ReadOperations reads;
+    private final CursorOperations cursors;
+    private final ProxyOperations proxies;
+
+    /**
+     * Creates the service of one proxy.
+     *
+     * @param forwarder sends requests to the proxies that own their streams
+     */
+    public StreamService(Serving serving, Forwarder forwarder) {
+        Dispatcher dispatcher = new Dispatcher(serving.namespace());
+        OwnerRouter router = new OwnerRouter(serving.owned());
+        this.streams = new StreamOperations(serving, dispatcher);
+        this.writes = new WriteOperations(serving, dispatcher, router, forwarder);
+        this.reads = new ReadOperations(serving, dispatcher);
+        this.cursors = new CursorOperations(serving, dispatcher);
+        this.proxies = new ProxyOperations(serving.owned(), dispatcher);
+    }
+
+    /** Returns the operations that list, create, describe, configure, rename, truncate and delete streams. */
+    public StreamOperations streams() {
+        return streams;
+    }
+
+    /** Returns the operations that the owner of a stream serves, such as append, fence and seal. */
+    public WriteOperations writes() {
+        return writes;
+    }
+
+    /** Returns the operations that read records. */
+    public ReadOperations reads() {
+        return reads;
+    }
+
+    /** Returns the operations on cursors. */
+    public CursorOperations cursors() {
+        return cursors;
+    }
+
+    /** Returns the operations that inspect proxies and move streams between them. */
+    public ProxyOperations proxies() {
+        return proxies;
+    }
+}

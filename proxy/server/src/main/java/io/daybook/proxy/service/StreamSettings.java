@@ -1,0 +1,193 @@
+package io.daybook.proxy.service;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.ledger.DigestType;
+import io.daybook.ledger.Replication;
+import io.daybook.stream.Codec;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.TxidMode;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A partial stream configuration. A setting that is not set keeps the value of the configuration that these settings
+ * are applied to.
+ *
+ * <p>Thread safety: not thread-safe. Do not change an instance after passing it to the service.
+ */
+public final class StreamSettings {
+    private @Nullable Integer ensemble;
+    private @Nullable Integer writeQuorum;
+    private @Nullable Integer ackQuorum;
+    private @Nullable DigestType digestType;
+    private @Nullable Codec codec;
+    private @Nullable TxidMode txidMode;
+    private @Nullable Long initialOffset;
+    private @Nullable DataSize segmentSizeMax;
+    private @Nullable Duration segmentAgeMax;
+    private @Nullable DataSize recordSizeMax;
+    private @Nullable DataSize batchSizeMax;
+    private @Nullable Duration retentionAge;
+    private @Nullable DataSize retentionSize;
+    private @Nullable Boolean retentionWaits;
+    private @Nullable DataSize retentionWaitsSizeMax;
+    private @Nullable Boolean fenceRequired;
+
+    /** Sets the number of bookies that store a segment. */
+    public StreamSettings ensemble(int value) {
+        ensemble = value;
+        return this;
+    }
+
+    /** Sets the number of copies of each entry. */
+    public StreamSettings writeQuorum(int value) {
+        writeQuorum = value;
+        return this;
+    }
+
+    /** Sets the number of copies that must be stored before an append is acknowledged. */
+    public StreamSettings ackQuorum(int value) {
+        ackQuorum = value;
+        return this;
+    }
+
+    /** Sets the checksum of entries. */
+    public StreamSettings digestType(DigestType value) {
+        digestType = value;
+        return this;
+    }
+
+    /** Sets the compression of batches. */
+    public StreamSettings codec(Codec value) {
+        codec = value;
+        return this;
+    }
+
+    /** Sets who assigns transaction ids; fixed once the stream is created. */
+    public StreamSettings txidMode(TxidMode value) {
+        txidMode = value;
+        return this;
+    }
+
+    /** Sets the offset of the first record; fixed once the stream is created. */
+    public StreamSettings initialOffset(long value) {
+        initialOffset = value;
+        return this;
+    }
+
+    /** Sets the size at which a segment rolls. */
+    public StreamSettings segmentSizeMax(DataSize value) {
+        segmentSizeMax = value;
+        return this;
+    }
+
+    /** Sets the age at which a segment rolls. */
+    public StreamSettings segmentAgeMax(Duration value) {
+        segmentAgeMax = value;
+        return this;
+    }
+
+    /** Sets the maximum size of a record. */
+    public StreamSettings recordSizeMax(DataSize value) {
+        recordSizeMax = value;
+        return this;
+    }
+
+    /** Sets the maximum size of a batch. */
+    public StreamSettings batchSizeMax(DataSize value) {
+        batchSizeMax = value;
+        return this;
+    }
+
+    /** Sets how long records are kept; zero for no limit. */
+    public StreamSettings retentionAge(Duration value) {
+        retentionAge = value;
+        return this;
+    }
+
+    /** Sets how much data is kept; zero for no limit. */
+    public StreamSettings retentionSize(DataSize value) {
+        retentionSize = value;
+        return this;
+    }
+
+    /** Sets whether retention keeps records that a cursor has not read. */
+    public StreamSettings retentionWaits(boolean value) {
+        retentionWaits = value;
+        return this;
+    }
+
+    /** Sets the size limit that still applies to unread records; zero for no limit. */
+    public StreamSettings retentionWaitsSizeMax(DataSize value) {
+        retentionWaitsSizeMax = value;
+        return this;
+    }
+
+    /** Sets whether every append must name a fence. */
+    public StreamSettings fenceRequired(boolean value) {
+        fenceRequired = value;
+        return this;
+    }
+
+    /** Returns whether every setting is set, so that the result of {@link #applyTo} does not depend on its argument. */
+    boolean isComplete() {
+        return Stream.of(
+                        ensemble,
+                        writeQuorum,
+                        ackQuorum,
+                        digestType,
+                        codec,
+                        txidMode,
+                        initialOffset,
+                        segmentSizeMax,
+                        segmentAgeMax,
+                        recordSizeMax,
+                        batchSizeMax,
+                        retentionAge,
+                        retentionSize,
+                        retentionWaits,
+                        retentionWaitsSizeMax,
+                        fenceRequired)
+                .allMatch(Objects::nonNull);
+    }
+
+    /**
+     * Returns {@code base} with these settings.
+     *
+     * @throws StreamException.Invalid if the result is not a valid configuration
+     */
+    public StreamConfig applyTo(StreamConfig base) {
+        Replication replication = base.replication();
+        Retention retention = base.retention();
+        try {
+            return base.toBuilder()
+                    .replication(new Replication(
+                            requireNonNullElse(ensemble, replication.ensemble()),
+                            requireNonNullElse(writeQuorum, replication.writeQuorum()),
+                            requireNonNullElse(ackQuorum, replication.ackQuorum())))
+                    .digestType(requireNonNullElse(digestType, base.digestType()))
+                    .codec(requireNonNullElse(codec, base.codec()))
+                    .txidMode(requireNonNullElse(txidMode, base.txidMode()))
+                    .initialOffset(requireNonNullElse(initialOffset, base.initialOffset()))
+                    .segmentSizeMax(requireNonNullElse(segmentSizeMax, base.segmentSizeMax()))
+                    .segmentAgeMax(requireNonNullElse(segmentAgeMax, base.segmentAgeMax()))
+                    .recordSizeMax(requireNonNullElse(recordSizeMax, base.recordSizeMax()))
+                    .batchSizeMax(requireNonNullElse(batchSizeMax, base.batchSizeMax()))
+                    .fenceRequired(requireNonNullElse(fenceRequired, base.fenceRequired()))
+                    .retention(new Retention(
+                            requireNonNullElse(retentionAge, retention.ageMax()),
+                            requireNonNullElse(retentionSize, retention.sizeMax()),
+                            requireNonNullElse(retentionWaits, retention.unread()),
+                            requireNonNullElse(retentionWaitsSizeMax, retention.unreadSizeMax())))
+                    .build();
+        } catch (IllegalArgumentException invalid) {
+            throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,166 @@
+package io.daybook.proxy.service;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.owned.Appends;
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.stream.AppendAttempt;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The operations that only the owner of a stream can serve. A stream without an owner gets one. See {@link
+ * StreamService} for what all operations have in common.
+ */
+public final class WriteOperations {
+    private final OwnedStreams owned;
+    private final StreamRequests requests;
+    private final Dispatcher dispatcher;
+    private final OwnerRouter router;
+    private final Forwarder forwarder;
+
+    WriteOperations(Serving serving, Dispatcher dispatcher, OwnerRouter router, Forwarder forwarder) {
+        this.owned = serving.owned();
+        this.requests = serving.streams();
+        this.dispatcher = dispatcher;
+        this.router = router;
+        this.forwarder = forwarder;
+    }
+
+    /** Appends all records or none. Fails with Invalid if there are no records. */
+    public CompletableFuture<Appended> append(
+            Caller caller, StreamRef stream, List<LogRecord> records, AppendOptions options) {
+        return dispatcher.run(caller, Operation.APPEND, stream, cleanup -> {
+            checkNotEmpty(records);
+            return router.route(
+                    caller,
+                    stream,
+                    Appends.bytes(records),
+                    target -> owned.append(target, records, options)
+                            .thenApply(result -> new Appended(new StreamId(target.id()), result)),
+                    route -> forwarder
+                            .append(route, records, options)
+                            .thenApply(result -> new Appended(route.id(), result)));
+        });
+    }
+
+    /**
+     * Opens a session whose appends are stored in order; after the first failure, none is stored. If another proxy owns
+     * the stream, the appends fail with Owned and its address, so that the client can connect to the owner.
+     *
+     * @param unreachable the URL of a proxy that the client cannot reach. If that proxy owns the stream, the session is
+     *     forwarded to it.
+     * @throws StreamException.Denied if the caller may not append to the stream
+     */
+    public Appends openSession(Caller caller, StreamRef stream, Optional<String> unreachable) {
+        caller.authorize(Operation.APPEND, stream.name());
+        Target target = new Target(stream.name(), stream.idOrZero(), unreachable.orElse(""))
+                .notWaiting()
+                .by(caller.quotaName());
+        Appends ordered = owned.inOrder(target, caller.hops());
+        return new Appends() {
+            /** Throws Invalid if there are no records. The adapter must not pass on later appends then. */
+            @Override
+            public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
+                checkNotEmpty(records);
+                return dispatcher.reportRename(stream, ordered.append(records, options));
+            }
+
+            @Override
+            public void close() {
+                ordered.close();
+            }
+        };
+    }
+
+    private static void checkNotEmpty(List<LogRecord> records) {
+        if (records.isEmpty()) {
+            throw new StreamException.Invalid("there is no record in the request; send one or more");
+        }
+    }
+
+    /** Returns the end of a stream. Every append that was acknowledged before the call is before that offset. */
+    public CompletableFuture<StreamTail> tail(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller,
+                Operation.TAIL,
+                stream,
+                cleanup -> router.route(caller, stream, 0, this::localTail, forwarder::tail));
+    }
+
+    private CompletableFuture<StreamTail> localTail(Target target) {
+        return owned.barrier(target)
+                .thenApply(tail -> new StreamTail(tail, OptionalLong.empty(), false))
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.SealedStream
+                        ? ReadOperations.committedTail(requests.open(target.name(), target.id()))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /**
+     * Returns the sequence number of a producer's last stored append, or nothing if the stream does not know the
+     * producer.
+     *
+     * @param producer the producer's number; {@link ProducerSequence#idOf} converts a name
+     */
+    public CompletableFuture<OptionalLong> lastSequence(Caller caller, StreamRef stream, long producer) {
+        return dispatcher.run(
+                caller,
+                Operation.LAST_SEQUENCE,
+                stream,
+                cleanup -> router.route(
+                        caller,
+                        stream,
+                        0,
+                        target -> owned.lastSequence(target, producer)
+                                .thenApply(last -> last < 0 ? OptionalLong.empty() : OptionalLong.of(last)),
+                        route -> forwarder.lastSequence(route, producer)));
+    }
+
+    /** Returns the first offset of an append whose outcome was unknown, or nothing if it will never be stored. */
+    public CompletableFuture<OptionalLong> resolve(Caller caller, StreamRef stream, AppendAttempt attempt) {
+        return dispatcher.run(
+                caller,
+                Operation.RESOLVE_APPEND,
+                stream,
+                cleanup -> router.route(
+                        caller,
+                        stream,
+                        0,
+                        target -> owned.resolve(target, attempt)
+                                .thenApply(stored -> stored.isPresent()
+                                        ? OptionalLong.of(stored.get().firstOffset())
+                                        : OptionalLong.empty()),
+                        route -> forwarder.resolve(route, attempt)));
+    }
+
+    /** Raises the fence of a stream, and returns its tail. Later appends with a lower fence are refused. */
+    public CompletableFuture<Long> fence(Caller caller, StreamRef stream, long fence) {
+        return dispatcher.run(caller, Operation.FENCE, stream, cleanup -> {
+            if (fence < 0) {
+                throw new StreamException.Invalid("a fence must be 0 to 2^63 - 1");
+            }
+            return router.route(
+                    caller, stream, 0, target -> owned.fence(target, fence), route -> forwarder.fence(route, fence));
+        });
+    }
+
+    /** Seals a stream permanently, and describes it. */
+    public CompletableFuture<StreamInfo> seal(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller,
+                Operation.SEAL,
+                stream,
+                cleanup -> router.route(caller, stream, 0, owned::sealAndDescribe, forwarder::seal));
+    }
+}
