@@ -1,0 +1,51 @@
+package io.daybook.proxy.http;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/** Writes JSON in UTF-8, without line breaks inside a value. */
+final class JsonBytes {
+    /** The suffix of the field that repeats a large integer as a string. */
+    static final String EXACT_SUFFIX = "String";
+
+    private static final JsonFactory FACTORY = new JsonFactory();
+    private static final long JAVASCRIPT_SAFE_MAX = (1L << 53) - 1;
+
+    /** Writes one value. */
+    interface Writing {
+        void write(JsonGenerator out) throws IOException;
+    }
+
+    private JsonBytes() {}
+
+    /** Returns the value that {@code writing} writes. */
+    static byte[] toBytes(Writing writing) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator out = FACTORY.createGenerator(bytes)) {
+            out.setRootValueSeparator(null);
+            writing.write(out);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException("writing to memory failed", impossible);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Returns the value that {@code writing} writes, followed by a line feed for the sake of terminals. */
+    static byte[] toLine(Writing writing) {
+        return toBytes(out -> {
+            writing.write(out);
+            out.writeRaw('\n');
+        });
+    }
+
+    /** Writes a 64-bit field. A value that JavaScript would round is repeated as a string in {@code NAMEString}. */
+    static void writeLong(JsonGenerator out, String name, long value) throws IOException {
+        out.writeNumberField(name, value);
+        if (value > JAVASCRIPT_SAFE_MAX) {
+            out.writeStringField(name + EXACT_SUFFIX, Long.toString(value));
+        }
+    }
+}

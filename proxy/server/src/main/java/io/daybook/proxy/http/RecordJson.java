@@ -1,0 +1,173 @@
+package io.daybook.proxy.http;
+
+import static io.daybook.proxy.http.JsonInput.require;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StreamException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The JSON form of a record, shared by the HTTP API and the command line's NDJSON format. It is described in
+ * docs/http.md. {@link #parse} accepts everything that {@link #toBytes} writes, and returns the same content.
+ */
+public final class RecordJson {
+    private static final String BASE64_SUFFIX = "Base64";
+
+    private RecordJson() {}
+
+    /** Returns {@code record} as one JSON object in UTF-8, without any line feed. */
+    public static byte[] toBytes(ReadRecord record) {
+        return JsonBytes.toBytes(out -> write(out, record));
+    }
+
+    /**
+     * Parses one JSON object in UTF-8 as a record to append.
+     *
+     * @throws StreamException.Invalid if {@code json} is anything else
+     */
+    public static LogRecord parse(byte[] json) {
+        return JsonInput.parse(json, RecordJson::read);
+    }
+
+    static void write(JsonGenerator out, ReadRecord record) throws IOException {
+        LogRecord content = record.content();
+        out.writeStartObject();
+        JsonBytes.writeLong(out, "offset", record.offset());
+        out.writeNumberField("timestamp", record.timestamp());
+        if (content.txid() != LogRecord.NO_TXID || record.txid() != record.timestamp()) {
+            JsonBytes.writeLong(out, "txid", record.txid());
+        }
+        byte[] key = content.key();
+        if (key != null) {
+            writeTextOrBase64(out, "key", key);
+        }
+        if (!content.headers().isEmpty()) {
+            out.writeArrayFieldStart("headers");
+            for (RecordHeader header : content.headers()) {
+                out.writeStartObject();
+                writeTextOrBase64(out, "name", header.name());
+                writeTextOrBase64(out, "value", header.value());
+                out.writeEndObject();
+            }
+            out.writeEndArray();
+        }
+        byte[] value = content.value();
+        if (value == null) {
+            out.writeNullField("value");
+        } else {
+            String text = Utf8.decode(value);
+            if (text != null) {
+                out.writeStringField("text", text);
+            }
+            out.writeBinaryField("value", value);
+        }
+        out.writeEndObject();
+    }
+
+    private static void writeTextOrBase64(JsonGenerator out, String name, byte[] bytes) throws IOException {
+        String text = Utf8.decode(bytes);
+        if (text == null) {
+            out.writeStringField(name + BASE64_SUFFIX, Base64.getEncoder().encodeToString(bytes));
+        } else {
+            out.writeStringField(name, text);
+        }
+    }
+
+    static LogRecord read(JsonInput in) throws IOException {
+        in.requireObject("a record");
+        byte[] key = null;
+        byte[] value = null;
+        boolean hasValue = false;
+        boolean hasOffset = false;
+        boolean hasTimestamp = false;
+        ExactInteger txid = new ExactInteger("txid");
+        List<RecordHeader> headers = List.of();
+        for (String field = in.nextField(); field != null; field = in.nextField()) {
+            switch (field) {
+                case "text" -> {
+                    hasValue = true;
+                    value = in.isNull() ? value : agreed(value, in.utf8(field), "text and value");
+                }
+                case "value" -> {
+                    hasValue = true;
+                    value = in.isNull() ? value : agreed(value, in.base64(field, "text"), "text and value");
+                }
+                case "key", "keyBase64" -> key = in.isNull() ? key : readTextOrBase64(in, field, "key", key);
+                case "headers" -> headers = in.isNull() ? headers : readHeaders(in);
+                case "txid", "txidString" -> {
+                    if (!in.isNull()) {
+                        txid.read(in, field);
+                    }
+                }
+                case "offset" -> {
+                    in.stringOrNumber(field);
+                    hasOffset = true;
+                }
+                case "offsetString" -> in.integer(field);
+                case "timestamp" -> {
+                    in.stringOrNumber(field);
+                    hasTimestamp = true;
+                }
+                default -> throw JsonInput.unknownField(field, "text, value, key, keyBase64, headers or txid");
+            }
+        }
+        require(hasValue, "a record needs the field text, or value in base64, such as {\"text\":\"hello\"}");
+        // Both together are a record as it was read. One alone is an attempt to choose it.
+        require(
+                hasOffset == hasTimestamp,
+                "the stream assigns offset and timestamp; remove the field. For a conditional append use"
+                        + " expectedOffset, and for a time of your own use a header");
+        LogRecord record = LogRecord.read(key, headers, value);
+        return txid.isPresent() ? record.withTxid(txid.value()) : record;
+    }
+
+    /** Reads {@code {"NAME":"VALUE"}}, or the array that {@link #write} produces. */
+    private static List<RecordHeader> readHeaders(JsonInput in) throws IOException {
+        List<RecordHeader> headers = new ArrayList<>();
+        if (in.isObject()) {
+            for (String name = in.nextField(); name != null; name = in.nextField()) {
+                headers.add(new RecordHeader(
+                        JsonInput.requireUnicode("a header name", name).getBytes(StandardCharsets.UTF_8),
+                        in.utf8("a header value")));
+            }
+            return headers;
+        }
+        in.requireArray("headers, unless it is an object,");
+        while (in.nextElement()) {
+            in.requireObject("a header");
+            byte[] name = null;
+            byte[] value = null;
+            for (String field = in.nextField(); field != null; field = in.nextField()) {
+                switch (field) {
+                    case "name", "nameBase64" -> name = readTextOrBase64(in, field, "name", name);
+                    case "value", "valueBase64" -> value = readTextOrBase64(in, field, "value", value);
+                    default -> throw JsonInput.unknownField(field, "name, nameBase64, value or valueBase64");
+                }
+            }
+            headers.add(new RecordHeader(name == null ? new byte[0] : name, value == null ? new byte[0] : value));
+        }
+        return headers;
+    }
+
+    private static byte[] readTextOrBase64(JsonInput in, String field, String textField, byte @Nullable [] earlier)
+            throws IOException {
+        byte[] bytes = field.equals(textField) ? in.utf8(field) : in.base64(field, textField);
+        return earlier == null ? bytes : agreed(earlier, bytes, textField + " and " + textField + BASE64_SUFFIX);
+    }
+
+    private static byte[] agreed(byte @Nullable [] earlier, byte[] bytes, String fields) {
+        if (earlier != null && !Arrays.equals(earlier, bytes)) {
+            throw new StreamException.Invalid("the fields %s differ; send only one of them".formatted(fields));
+        }
+        return bytes;
+    }
+}
