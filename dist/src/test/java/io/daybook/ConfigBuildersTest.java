@@ -152,7 +152,8 @@ final class ConfigBuildersTest {
                                 new AccessConfig(List.of(Path.of("key")), "audience", Duration.ofHours(1)),
                                 new ServerTls(files, ClientAuth.REQUIRE),
                                 new AdminSettings(bind, FOLDER, List.of()),
-                                new OriginConfig(List.of("logs.example"), List.of()))));
+                                new OriginConfig(List.of("logs.example"), List.of()),
+                                mib(64))));
     }
 
     @ParameterizedTest(name = "{0}")

@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.base.config.ConfigTree;
+import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.ledger.client.ClientConfig;
@@ -72,7 +73,13 @@ final class ProxyCommand extends Group {
             ProxyConfig settings = ProxyConfig.from(tree.section("proxy"));
             ClientConfig client = ClientConfig.from(tree.section("client"));
             WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
-            BookieConfig.from(tree); // may stand in the same file
+            // The bookie's settings may be in the same file. The default of memory is meant for a bookie only.
+            DataSize memory = BookieConfig.from(tree).memory();
+            if (tree.settings().stream()
+                    .anyMatch(each ->
+                            each.path().equals("memory") && !each.origin().equals("default"))) {
+                settings = settings.toBuilder().memory(memory).build();
+            }
             ProxyClientConfig.from(tree.section("client"));
             tree.check();
             String configured = ClientOptions.cluster(tree.settings());

@@ -32,7 +32,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.logging.Level;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -44,11 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.chrome.ChromeDriver;
-import org.openqa.selenium.chrome.ChromeDriverService;
-import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
-import org.openqa.selenium.logging.LoggingPreferences;
 import org.openqa.selenium.support.ui.ExpectedConditions;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
@@ -70,11 +66,7 @@ class ConsoleTest {
 
     @BeforeAll
     static void start() throws Exception {
-        Path chromium = Programs.installed("chromium");
-        Path driver = Programs.installed("chromedriver");
-        Programs.require(
-                chromium != null && driver != null,
-                "no browser: install Debian's chromium and chromium-driver, or others that put 'chromium' and 'chromedriver' on the PATH");
+        browser = Browsers.chromium(directory.resolve("browser"));
         dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
@@ -90,7 +82,6 @@ class ConsoleTest {
                 .serviceUnder("/v1/", ask(proxy.group(1)))
                 .serviceUnder("/api/v2/", ask(admin.group(1)))
                 .open();
-        browser = browser(chromium, driver);
         soon = new WebDriverWait(browser, Duration.ofSeconds(20), Duration.ofMillis(20));
     }
 
@@ -111,30 +102,6 @@ class ConsoleTest {
         return (context, request) -> server.execute(RequestHeaders.builder(HttpMethod.GET, request.path())
                 .add("accept", request.headers().get("accept", "*/*"))
                 .build());
-    }
-
-    private static ChromeDriver browser(Path chromium, Path driver) {
-        LoggingPreferences logs = new LoggingPreferences();
-        logs.enable(LogType.BROWSER, Level.ALL);
-        ChromeOptions options = new ChromeOptions().setBinary(chromium.toFile());
-        options.addArguments(
-                "--headless=new",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--user-data-dir=" + directory.resolve("browser"));
-        if (System.getProperty("user.name").equals("root")) { // whom it refuses otherwise
-            options.addArguments("--no-sandbox");
-        }
-        options.setCapability("goog:loggingPrefs", logs);
-        return new ChromeDriver(
-                new ChromeDriverService.Builder()
-                        .usingDriverExecutable(driver.toFile())
-                        .build(),
-                options);
     }
 
     @Test

@@ -47,6 +47,32 @@ public final class Programs {
         return program.toString();
     }
 
+    /** Returns a jar from Maven Central, which Maven fetches once. Skips the test if that is not possible. */
+    static Path jar(String group, String artifact, String version) throws IOException, InterruptedException {
+        Path folder = Path.of(System.getProperty("java.io.tmpdir"), "jars").toAbsolutePath();
+        Path jar = folder.resolve(artifact + "-" + version + ".jar");
+        Path maven = installed("mvn");
+        if (!Files.exists(jar) && maven != null) {
+            String coordinates = String.join(":", group, artifact, version);
+            // The root POM selects the version of the plugin.
+            new ProcessBuilder(
+                            maven.toString(),
+                            "-B",
+                            "-q",
+                            "-N",
+                            "dependency:copy",
+                            "-Dartifact=" + coordinates,
+                            "-DoutputDirectory=" + folder)
+                    .directory(new File(".."))
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
+                    .start()
+                    .waitFor();
+        }
+        require(Files.exists(jar), "Maven could not fetch " + jar.getFileName());
+        return jar;
+    }
+
     /** Skips the test unless its tool was {@code found}. In CI it fails instead, so that a run cannot silently test less. */
     static void require(boolean found, String problem) {
         assertFalse(!found && System.getenv("CI") != null, problem);

@@ -148,7 +148,9 @@ final class Follower implements StreamReader {
         if (readerMemory.budget().waiting() > 0 && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS) {
             closeReader();
         }
-        tails.delivered(records);
+        if (responseMemory != null) {
+            tails.delivered(records);
+        }
         complete(read, records);
     }
 

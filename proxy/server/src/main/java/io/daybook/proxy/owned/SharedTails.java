@@ -119,7 +119,7 @@ public final class SharedTails implements AutoCloseable {
         CompletableFuture<StreamReader> opened = readerMemory
                 .reserve(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
                 .thenCompose(granted -> granted
-                        ? NewestRecords.openReader(stream, start, options, loop)
+                        ? TailWait.openReader(stream, start, options, loop)
                         : CompletableFuture.failedFuture(readerMemory.rejection()))
                 .<StreamReader>thenApply(reader ->
                         new Follower(this, stream, reader.offset(), options, reader, readerMemory, response, loop))
@@ -132,7 +132,8 @@ public final class SharedTails implements AutoCloseable {
     }
 
     /** Returns a follower at an offset that is known to be valid. It opens no reader unless it is behind. */
-    StreamReader follow(LogStream stream, long offset, ReaderOptions options, @Nullable ResponseMemory response) {
+    public StreamReader follow(
+            LogStream stream, long offset, ReaderOptions options, @Nullable ResponseMemory response) {
         return new Follower(
                 this, stream, offset, options, null, memory.readers().newReservation(), response, loop);
     }

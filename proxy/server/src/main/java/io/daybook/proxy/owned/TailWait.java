@@ -10,7 +10,6 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * Waits until a stream is readable up to an offset. A client can know of a record some milliseconds before the bookies
@@ -20,7 +19,8 @@ public final class TailWait {
     /** How long to wait for an offset beyond the tail before refusing it. */
     public static final Duration CONFIRMATION_DELAY = Duration.ofMillis(200);
 
-    private static final ReaderOptions BATCHES = ReaderOptions.DEFAULT.withStored(true);
+    /** The options of a reader that only waits, and so need not decode records. */
+    public static final ReaderOptions BATCHES = ReaderOptions.DEFAULT.withStored(true);
 
     private TailWait() {}
 
@@ -30,18 +30,25 @@ public final class TailWait {
                 && Futures.cause(failure) instanceof StreamException.OffsetBeyondTail;
     }
 
+    /** Opens a reader. An offset beyond the tail is refused only after the {@link #CONFIRMATION_DELAY}. */
+    static CompletableFuture<StreamReader> openReader(
+            LogStream stream, StartPosition start, ReaderOptions options, Loop loop) {
+        return stream.openReader(start, options)
+                .exceptionallyCompose(failure -> isEarly(failure, start)
+                        ? stream.openReader(StartPosition.tail(), BATCHES)
+                                .thenCompose(reader -> await(reader, start.value(), CONFIRMATION_DELAY, loop))
+                                .thenCompose(reached -> stream.openReader(start, options))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
     /**
      * Completes with true when all records before {@code offset} are readable, or with false after {@code timeout}.
      *
-     * @param opened receives the reader that waits; closing it ends the wait
+     * @param reader is advanced and then closed; closing it earlier ends the wait
      */
-    public static CompletableFuture<Boolean> await(
-            LogStream stream, long offset, Duration timeout, Loop loop, Consumer<StreamReader> opened) {
-        Deadline deadline = Deadline.after(loop.clock(), timeout);
-        return stream.openReader(StartPosition.tail(), BATCHES).thenCompose(reader -> {
-            opened.accept(reader);
-            return advance(reader, offset, deadline, loop).whenComplete((reached, failure) -> reader.close());
-        });
+    public static CompletableFuture<Boolean> await(StreamReader reader, long offset, Duration timeout, Loop loop) {
+        return advance(reader, offset, Deadline.after(loop.clock(), timeout), loop)
+                .whenComplete((reached, failure) -> reader.close());
     }
 
     private static CompletableFuture<Boolean> advance(StreamReader reader, long offset, Deadline deadline, Loop loop) {

@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
  * @param tls the encryption of connections
  * @param admin the admin server
  * @param origins the accepted host names and CORS origins
+ * @param memory the limit for requests, responses and readers in memory; lowered to what the JVM can afford
  */
 public record ProxyConfig(
         HostPort bind,
@@ -31,7 +32,9 @@ public record ProxyConfig(
         AccessConfig access,
         ServerTls tls,
         AdminSettings admin,
-        OriginConfig origins) {
+        OriginConfig origins,
+        DataSize memory) {
+    private static final DataSize MEMORY_MAX = DataSize.gibibytes(1024);
     private static final Logger LOG = LoggerFactory.getLogger(ProxyConfig.class);
     private static final int PORT = 3180;
     static final Set<String> ANY_HOST = Set.of("0.0.0.0", "::", "[::]");
@@ -44,7 +47,8 @@ public record ProxyConfig(
             AccessConfig.NONE,
             ServerTls.OFF,
             AdminSettings.DEFAULT,
-            OriginConfig.DEFAULT);
+            OriginConfig.DEFAULT,
+            MEMORY_MAX);
 
     /**
      * Creates a configuration without additional hosts or CORS origins.
@@ -54,7 +58,7 @@ public record ProxyConfig(
     @Deprecated
     public ProxyConfig(
             HostPort bind, String advertised, Limits limits, AccessConfig access, ServerTls tls, AdminSettings admin) {
-        this(bind, advertised, limits, access, tls, admin, OriginConfig.DEFAULT);
+        this(bind, advertised, limits, access, tls, admin, OriginConfig.DEFAULT, MEMORY_MAX);
     }
 
     /**
@@ -128,7 +132,8 @@ public record ProxyConfig(
                 AccessConfig.from(section.section("tokens")),
                 tls,
                 admin,
-                origins);
+                origins,
+                MEMORY_MAX);
     }
 
     /** Returns the host name of this machine, or {@code otherwise} if it has none. */
@@ -188,6 +193,7 @@ public record ProxyConfig(
         private ServerTls tls;
         private AdminSettings admin;
         private OriginConfig origins;
+        private DataSize memory;
 
         private Builder(ProxyConfig from) {
             bind = from.bind;
@@ -197,6 +203,7 @@ public record ProxyConfig(
             tls = from.tls;
             admin = from.admin;
             origins = from.origins;
+            memory = from.memory;
         }
 
         /** Sets the address to listen on; port 0 selects a free port. */
@@ -241,9 +248,15 @@ public record ProxyConfig(
             return this;
         }
 
+        /** Sets the limit for requests, responses and readers in memory. */
+        public Builder memory(DataSize memory) {
+            this.memory = memory;
+            return this;
+        }
+
         /** Returns the configuration. The builder can be used again. */
         public ProxyConfig build() {
-            return new ProxyConfig(bind, advertised, limits, access, tls, admin, origins);
+            return new ProxyConfig(bind, advertised, limits, access, tls, admin, origins, memory);
         }
     }
 }

@@ -26,12 +26,16 @@ import io.daybook.proxy.grpc.CursorService;
 import io.daybook.proxy.grpc.DataService;
 import io.daybook.proxy.grpc.GuardedCalls;
 import io.daybook.proxy.grpc.ProxyService;
+import io.daybook.proxy.http.EventSourceRetry;
 import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
+import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.peer.ProxyCalls;
+import io.daybook.proxy.transport.RequestMemory;
+import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
 import io.daybook.proxy.wire.TokenFile;
@@ -66,6 +70,7 @@ public final class ProxyServer implements AutoCloseable {
     private final HostPort address;
     private final Set<String> calls; // their full names
     private final Gate gate;
+    private final ProxyMemory memory;
     private final ProxyLinks links; // to other proxies
     private final ProxyCalls proxies;
     private volatile @Nullable Serving serving;
@@ -75,6 +80,7 @@ public final class ProxyServer implements AutoCloseable {
 
     private ProxyServer(ProxyConfig config) {
         this.config = config;
+        this.memory = ProxyMemory.of(config.memory(), SystemClock.INSTANCE);
         this.gate = new Gate(config.access(), config.tls().clients() != ClientAuth.NONE, SystemClock.INSTANCE);
         TlsConfig files = config.tls().files();
         ProxyTls tls = files == null ? null : ProxyTls.open(files);
@@ -107,10 +113,17 @@ public final class ProxyServer implements AutoCloseable {
                 .gracefulShutdownTimeout(QUIET, ENDING_MAX) // for requests that are being answered
                 .disableServerHeader()
                 .errorHandler((context, cause) -> Problems.of(cause))
-                .service(calls, next -> next.decorate(ProxyServer::withoutEnd))
-                .serviceUnder("/", this::answer)
+                .service(
+                        calls,
+                        next -> next.decorate(ProxyServer::withoutEnd),
+                        RequestMemory.decorator(memory.requests(), ProxyServer::rejectCall))
+                .serviceUnder(
+                        "/",
+                        RequestMemory.decorator(memory.requests(), (context, throttled) -> throttled)
+                                .apply(this::answer))
                 // The last decorator runs first.
                 .decorator(new CredentialFilter(gate))
+                .decorator(EventSourceRetry::decorate)
                 .decorator(new OriginFilter(config))
                 .decorator(this::measure);
         HeadLimit.set(builder, HEADERS_MAX);
@@ -197,7 +210,8 @@ public final class ProxyServer implements AutoCloseable {
 
     private void begin(Namespace streams, Loop loop) {
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loop);
-        Serving now = new Serving(streams, owned, new SharedTails(streams, loop), loop);
+        Serving now = new Serving(streams, owned, new SharedTails(streams, loop, memory), loop);
+        memory.register(streams.metrics());
         requests = new RequestMetrics(streams.metrics(), calls);
         serving = now;
         api = new HttpApi(now, gate, links);
@@ -252,6 +266,14 @@ public final class ProxyServer implements AutoCloseable {
         return next.serve(context, request);
     }
 
+    /** A session may have earlier requests in flight, so the outcome of its failure is unknown. */
+    private static RuntimeException rejectCall(ServiceRequestContext context, StreamException throttled) {
+        return Failures.of(
+                context.maxRequestLength() == 0
+                        ? new StreamException.Unavailable(Outcome.UNKNOWN, String.valueOf(throttled.getMessage()), null)
+                        : throttled);
+    }
+
     private HttpResponse answer(ServiceRequestContext context, HttpRequest request) {
         HttpApi known = api;
         return known == null ? Problems.of(notReady()) : known.serve(context, request);
@@ -267,6 +289,7 @@ public final class ProxyServer implements AutoCloseable {
                     .completeOnTimeout(null, DRAINED_MAX.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
             last.owned().close();
+            last.tails().close();
         }
         gate.close();
         ProxyAdmin operators = admin;

@@ -1,6 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.proxy.owned.SharedTails;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.Records;
 import io.daybook.stream.StreamReader;
 import java.util.concurrent.CompletableFuture;
@@ -12,12 +13,14 @@ import java.util.concurrent.RejectedExecutionException;
  * <p>Thread safety: safe from any thread, with one {@link #next} outstanding at a time.
  */
 public final class LiveReader implements AutoCloseable {
+    private final LogStream stream;
     private final StreamReader reader;
     private final int recordsMax;
     private final long until;
     private volatile boolean endOfStream;
 
-    LiveReader(StreamReader reader, int recordsMax, long until) {
+    LiveReader(LogStream stream, StreamReader reader, int recordsMax, long until) {
+        this.stream = stream;
         this.reader = reader;
         this.recordsMax = recordsMax;
         this.until = until;
@@ -31,6 +34,11 @@ public final class LiveReader implements AutoCloseable {
     /** Returns whether this reader has reached the end of a sealed stream, or the end that its query asked for. */
     public boolean isFinished() {
         return endOfStream || reader.offset() >= until;
+    }
+
+    /** Checks whether the stream is sealed and has no record after this reader's position, without reading. */
+    public CompletableFuture<Boolean> isAtEndOfSealedStream() {
+        return stream.describe().thenApply(info -> info.sealed() && reader.offset() >= info.tail());
     }
 
     /**

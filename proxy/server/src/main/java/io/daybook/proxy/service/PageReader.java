@@ -2,6 +2,11 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
@@ -16,23 +21,39 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads one page for a {@link PageQuery}. Its steps run one after the other, on any thread. */
+/**
+ * Reads one page for a {@link PageQuery}. Its steps run one after the other, on any thread.
+ *
+ * <p>It reserves memory for its reader before it opens one, and for the response before it adds records to the page. It
+ * waits for the memory of the first records, and ends the page early rather than make memory scarce. While it waits for
+ * new records it holds none.
+ */
 final class PageReader {
     /** How long to wait for records that are known to exist. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration MIN_OFFSET_TIMEOUT = Duration.ofSeconds(5);
 
+    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
+
     private final LogStream stream;
     private final PageQuery query;
+    private final ResponseMemory memory;
+    private final Serving serving;
+    private final Reservation readerMemory;
     private final Loop loop;
     private final Cleanup cleanup;
 
-    PageReader(LogStream stream, PageQuery query, Loop loop, Cleanup cleanup) {
+    PageReader(LogStream stream, PageQuery query, ResponseMemory memory, Serving serving, Cleanup cleanup) {
         this.stream = stream;
         this.query = query;
-        this.loop = loop;
+        this.memory = memory;
+        this.serving = serving;
+        this.readerMemory = serving.tails().memory().readers().newReservation();
+        this.loop = serving.loop();
         this.cleanup = cleanup;
+        cleanup.add(readerMemory::close);
+        cleanup.add(memory.reservation()::release);
     }
 
     /**
@@ -56,6 +77,7 @@ final class PageReader {
     }
 
     private CompletableFuture<Page> readAtMinOffset(long tail) {
+        memory.reservation().release();
         return await(query.minOffset(), minOffsetTimeout()).thenCompose(reached -> {
             if (!reached) {
                 throw new StreamException.OffsetBeyondTail(
@@ -72,15 +94,48 @@ final class PageReader {
     }
 
     private CompletableFuture<Boolean> await(long offset, Duration timeout) {
-        return TailWait.await(stream, offset, timeout, loop, cleanup::add);
+        return serving.tails()
+                .open(stream, StartPosition.tail(), TailWait.BATCHES)
+                .thenCompose(reader -> {
+                    cleanup.add(reader);
+                    return TailWait.await(reader, offset, timeout, loop);
+                });
     }
 
     private CompletableFuture<Page> readOnce() {
-        return stream.openReader(query.from(), query.options()).thenCompose(reader -> {
-            cleanup.add(reader);
-            return stream.tail()
-                    .thenCompose(tail -> new Pass(reader, tail).read())
-                    .whenComplete((page, failure) -> reader.close());
+        return reserve(readerMemory, ProxyMemory.READER_BYTES)
+                .thenCompose(reserved -> stream.openReader(query.from(), query.options()))
+                .thenCompose(reader -> {
+                    cleanup.add(reader);
+                    return stream.tail()
+                            .thenCompose(tail -> new Pass(reader, tail).read())
+                            .whenComplete((page, failure) -> reader.close());
+                })
+                .whenComplete((page, failure) -> readerMemory.release())
+                .thenCompose(page -> {
+                    serving.countDelivered(page.records());
+                    return page.records().equals(Records.NONE)
+                                    && page.next() == page.tail()
+                                    && !query.maxWait().isZero()
+                            ? awaitRecords(page.next())
+                            : CompletableFuture.completedFuture(page);
+                });
+    }
+
+    /** Long polls wait at the shared tail, so that new records are read once for all of them. */
+    private CompletableFuture<Page> awaitRecords(long offset) {
+        StreamReader follower = serving.tails().follow(stream, offset, query.options(), memory);
+        cleanup.add(follower);
+        return follower.next(ServiceLimits.records(query.limit()), ServiceLimits.PAGE_BYTES_MAX, query.maxWait())
+                .thenApply(records -> new Page(stream.id(), records, follower.offset(), SharedTails.tail(follower)))
+                .whenComplete((page, failure) -> follower.close());
+    }
+
+    private CompletableFuture<Void> reserve(Reservation reservation, long bytes) {
+        return reservation.reserve(bytes, MEMORY_TIMEOUT, loop).thenAccept(granted -> {
+            if (!granted) {
+                throw reservation.rejection();
+            }
         });
     }
 
@@ -91,10 +146,12 @@ final class PageReader {
         private final List<ReadRecord> records = new ArrayList<>();
         private final List<StoredBatch> batches = new ArrayList<>();
         private final List<Gap> gaps = new ArrayList<>();
+        private long next;
 
         Pass(StreamReader reader, long tail) {
             this.reader = reader;
             this.tail = tail;
+            this.next = reader.offset();
         }
 
         /** A page ends before damaged records, which the request for the next page then reports. */
@@ -115,31 +172,39 @@ final class PageReader {
         }
 
         private CompletableFuture<Page> readMore(int limit, long bytes) {
-            boolean atTail = reader.offset() >= tail;
-            boolean waits = isEmpty() && !query.maxWait().isZero();
-            if (limit == 0 || bytes <= 0 || (atTail && !waits)) {
+            if (limit == 0 || bytes <= 0 || next >= tail) {
                 return CompletableFuture.completedFuture(page(false));
             }
-            return reader.next(limit, bytes, atTail ? query.maxWait() : READ_TIMEOUT)
-                    .thenCompose(some -> {
-                        long size = 0;
-                        for (ReadRecord record : some) {
-                            records.add(record);
-                            size += record.content().contentBytes();
-                        }
-                        for (StoredBatch batch : some.batches()) {
-                            batches.add(batch);
-                            size += batch.bytes().length;
-                        }
-                        gaps.addAll(some.gaps());
-                        return some.isEmpty() || some.endOfStream()
-                                ? CompletableFuture.completedFuture(page(some.endOfStream()))
-                                : readMore(limit - some.size(), bytes - size);
-                    });
+            long step = memory.readSize(Math.min(bytes, ServiceLimits.LIVE_PAGE_BYTES_MAX));
+            return reader.next(limit, step, READ_TIMEOUT).thenCompose(some -> {
+                Reservation reservation = memory.reservation();
+                if (isEmpty()) {
+                    return reserve(reservation, memory.bytes(some)).thenCompose(reserved -> add(some, limit, bytes));
+                }
+                return reservation.tryResizeIfPlentiful(reservation.bytes() + memory.bytes(some))
+                        ? add(some, limit, bytes)
+                        : CompletableFuture.completedFuture(page(false));
+            });
+        }
+
+        private CompletableFuture<Page> add(Records some, int limit, long bytes) {
+            long size = 0;
+            for (ReadRecord record : some) {
+                records.add(record);
+                size += record.content().contentBytes();
+            }
+            for (StoredBatch batch : some.batches()) {
+                batches.add(batch);
+                size += batch.bytes().length;
+            }
+            gaps.addAll(some.gaps());
+            next = reader.offset();
+            return some.isEmpty() || some.endOfStream()
+                    ? CompletableFuture.completedFuture(page(some.endOfStream()))
+                    : readMore(limit - some.size(), bytes - size);
         }
 
         private Page page(boolean endOfStream) {
-            long next = reader.offset();
             return new Page(stream.id(), new Records(records, endOfStream, gaps, batches), next, Math.max(tail, next));
         }
     }

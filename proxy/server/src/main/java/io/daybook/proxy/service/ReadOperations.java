@@ -1,5 +1,6 @@
 package io.daybook.proxy.service;
 
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.stream.LogStream;
@@ -23,30 +24,35 @@ public final class ReadOperations {
         this.dispatcher = dispatcher;
     }
 
-    /** Reads one page. The adapter allows it {@link ServiceLimits#readTimeout}. */
-    public CompletableFuture<Page> read(Caller caller, StreamRef stream, PageQuery query) {
+    /**
+     * Reads one page. The adapter allows it {@link ServiceLimits#readTimeout}. Fails with Throttled if the proxy has no
+     * memory for it.
+     *
+     * @param memory holds the memory of the page until the adapter closes its reservation
+     */
+    public CompletableFuture<Page> read(Caller caller, StreamRef stream, PageQuery query, ResponseMemory memory) {
         return dispatcher.run(caller, Operation.READ, stream, cleanup -> {
             ServiceLimits.checkWait(query.maxWait());
-            return open(stream)
-                    .thenCompose(found -> new PageReader(found, query, serving.loop(), cleanup).read())
-                    .thenApply(page -> {
-                        serving.countDelivered(page.records());
-                        return page;
-                    });
+            return open(stream).thenCompose(found -> new PageReader(found, query, memory, serving, cleanup).read());
         });
     }
 
-    /** Opens a reader that follows a stream. The adapter closes it. */
-    public CompletableFuture<LiveReader> follow(Caller caller, StreamRef stream, FollowQuery query) {
+    /**
+     * Opens a reader that follows a stream. The adapter closes it.
+     *
+     * @param memory holds the memory of each page; the adapter releases it when the page is written
+     */
+    public CompletableFuture<LiveReader> follow(
+            Caller caller, StreamRef stream, FollowQuery query, ResponseMemory memory) {
         return dispatcher.run(caller, Operation.READ, stream, cleanup -> {
             int limit = ServiceLimits.records(query.limit());
             return open(stream)
                     .thenCompose(found -> end(found, query)
                             .thenCompose(until -> serving.tails()
-                                    .open(found, query.from(), query.options())
+                                    .open(found, query.from(), query.options(), memory)
                                     .thenApply(reader -> {
                                         cleanup.add(reader);
-                                        return new LiveReader(reader, limit, until);
+                                        return new LiveReader(found, reader, limit, until);
                                     })));
         });
     }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.service;
 
+import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.stream.StreamException;
 
@@ -22,6 +23,7 @@ public final class StreamService {
     private final ReadOperations reads;
     private final CursorOperations cursors;
     private final ProxyOperations proxies;
+    private final ProxyMemory memory;
 
     /**
      * Creates the service of one proxy.
@@ -36,6 +38,12 @@ public final class StreamService {
         this.reads = new ReadOperations(serving, dispatcher);
         this.cursors = new CursorOperations(serving, dispatcher);
         this.proxies = new ProxyOperations(serving.owned(), dispatcher);
+        this.memory = serving.tails().memory();
+    }
+
+    /** Returns the budgets that requests and responses are charged to. */
+    public ProxyMemory memory() {
+        return memory;
     }
 
     /** Returns the operations that list, create, describe, configure, rename, truncate and delete streams. */

@@ -1,0 +1,112 @@
+package io.daybook.proxy.http;
+
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.daybook.proxy.http.ResumePoint.IdFormat;
+import io.daybook.proxy.service.Page;
+import io.daybook.stream.Gap;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Encodes one response in the format {@code text/event-stream}; docs/http-events.md describes the events. All data is
+ * JSON on one line, so line breaks in records cannot end an event.
+ *
+ * <p>No block is ended before the response has set an id: the standard has a client forget its last event id otherwise.
+ * Only the ids of records have the optional space after the colon, so that a search for "id: " finds only those.
+ *
+ * <p>Thread safety: not thread-safe.
+ */
+final class EventEncoder {
+    private static final int RETRY_MILLIS_MIN = 1_000;
+    private static final int RETRY_MILLIS_MAX = 2_000;
+    private static final int DAMAGE_RETRY_MILLIS = 30_000;
+
+    private final StreamId stream;
+    private final IdFormat format;
+    private long next;
+    private boolean idSent;
+
+    /** @param next the offset of the first record that will be sent */
+    EventEncoder(StreamId stream, long next, IdFormat format) {
+        this.stream = stream;
+        this.next = next;
+        this.format = format;
+    }
+
+    /** Returns a block that tells the client where to resume if the connection breaks before the next record. */
+    byte[] position() {
+        return utf8(positionBlock());
+    }
+
+    private String positionBlock() {
+        idSent = true;
+        String event = format == IdFormat.FULL ? "event: position\ndata: {\"next\":" + next + "}\n" : "";
+        return retryField() + idField() + event + "\n";
+    }
+
+    /** Returns the events of a page, or a heartbeat if it has none. */
+    byte[] page(Page page) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        for (Gap gap : page.records().gaps()) {
+            next = gap.to();
+            out.writeBytes(utf8(idField() + "event: gap\ndata: {\"from\":" + gap.from() + ",\"to\":" + gap.to()
+                    + ",\"reason\":\"" + gap.reason() + "\"}\n\n"));
+        }
+        for (ReadRecord record : page.records()) {
+            next = record.offset() + 1;
+            out.writeBytes(utf8("id: " + record.offset() + (format == IdFormat.FULL ? "@" + stream : "") + "\ndata: "));
+            out.writeBytes(RecordJson.toBytes(record));
+            out.writeBytes(utf8(format == IdFormat.OFFSET_THEN_FULL ? "\n\n" + idField() + "\n" : "\n\n"));
+        }
+        if (out.size() == 0) {
+            out.writeBytes(utf8(idSent ? ":\n\n" : positionBlock()));
+        } else if (!idSent && format != IdFormat.OFFSET) {
+            out.writeBytes(utf8(retryField() + "\n"));
+        }
+        idSent = true;
+        if (page.records().endOfStream()) {
+            out.writeBytes(utf8("event: end\ndata: {}\n\n"));
+        }
+        return out.toByteArray();
+    }
+
+    /** Returns the last events of a response that cannot continue. */
+    byte[] failure(StreamException failure) {
+        String fields = idSent ? "" : positionBlock();
+        if (failure instanceof StreamException.DataLost lost && lost.rolledBack()) {
+            fields += "id:" + ResumePoint.INVALIDATED + "\n";
+        } else if (failure instanceof StreamException.DataLost || failure instanceof StreamException.Corrupt) {
+            fields += "retry: " + DAMAGE_RETRY_MILLIS + "\n";
+        }
+        String detail = new String(JsonStringEncoder.getInstance().quoteAsString(String.valueOf(failure.getMessage())));
+        return utf8(fields + failureEvents("{\"code\":\"" + failure.code() + "\",\"detail\":\"" + detail + "\"}"));
+    }
+
+    /** Returns a whole response that makes the client reconnect with the id that it has sent, which may be empty. */
+    static byte[] retryLater(String lastEventId, String problemJson) {
+        return utf8(
+                retryField() + (lastEventId.isEmpty() ? "" : "id:" + lastEventId + "\n") + failureEvents(problemJson));
+    }
+
+    /** EventSource uses the name {@code error} for its own events. It is still sent for clients that rely on it. */
+    private static String failureEvents(String json) {
+        return "event: failure\ndata: " + json + "\n\nevent: error\ndata: " + json + "\n\n";
+    }
+
+    private String idField() {
+        return "id:" + (next - 1) + (format == IdFormat.OFFSET ? "" : "@" + stream) + "\n";
+    }
+
+    /** The delay is random, so that the clients of a restarted proxy do not all reconnect at the same moment. */
+    private static String retryField() {
+        return "retry: " + ThreadLocalRandom.current().nextInt(RETRY_MILLIS_MIN, RETRY_MILLIS_MAX) + "\n";
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}

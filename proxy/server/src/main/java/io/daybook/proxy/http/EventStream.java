@@ -1,0 +1,162 @@
+package io.daybook.proxy.http;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.FollowQuery;
+import io.daybook.proxy.service.LiveReader;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.transport.Responses;
+import io.daybook.proxy.transport.StalledClients;
+import io.daybook.proxy.transport.WriteTracker;
+import io.daybook.stream.Gap;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves one request that follows a stream as server-sent events. It reads the next page only when the previous one has
+ * been written, so a slow client holds one page at most.
+ *
+ * <p>Thread safety: {@link #open} is safe from any thread. An instance belongs to the event loop of its connection.
+ */
+final class EventStream {
+    /** The headers of every event stream. They keep caches and reverse proxies from holding events back. */
+    static final ResponseHeaders HEADERS = ResponseHeaders.builder(HttpStatus.OK)
+            .contentType(MediaType.EVENT_STREAM)
+            .set(HttpHeaderNames.CACHE_CONTROL, "no-store, no-transform")
+            .set("x-accel-buffering", "no")
+            .build();
+
+    private static final Logger LOG = LoggerFactory.getLogger(EventStream.class);
+    private static final int PAGE_RECORDS = 1_000;
+
+    private final ServiceRequestContext context;
+    private final LiveReader reader;
+    private final ResponseMemory memory;
+    private final EventEncoder encoder;
+    private final WriteTracker writes;
+    private final HttpResponseWriter out = HttpResponse.streaming();
+    // Whether the connection has taken everything from the writer, and no read is outstanding.
+    private boolean handedOver;
+
+    private EventStream(ServiceRequestContext context, LiveReader reader, ResponseMemory memory, ResumePoint resume) {
+        this.context = context;
+        this.reader = reader;
+        this.memory = memory;
+        this.encoder =
+                new EventEncoder(reader.position().stream(), reader.position().next(), resume.format());
+        this.writes = WriteTracker.of(context);
+    }
+
+    /**
+     * Opens the stream and returns the response, which lasts until the client leaves, the stream ends or a read fails.
+     *
+     * @param from where to start unless the request resumes
+     * @throws StreamException.Invalid if the request has a malformed event id
+     */
+    static CompletableFuture<HttpResponse> open(
+            ServiceRequestContext context, StreamService service, Caller caller, StreamRef stream, StartPosition from) {
+        ResumePoint resume = ResumePoint.of(context);
+        StartPosition resumeAt = resume.start();
+        // A client that asks for a truncated offset is refused, as for a page. All others are told of the gap.
+        ReaderOptions options = resumeAt == null && from.kind() == StartPosition.Kind.OFFSET
+                ? ReaderOptions.DEFAULT
+                : ReaderOptions.skipping(Gap.Reason.TRUNCATED);
+        FollowQuery query =
+                new FollowQuery(resumeAt == null ? from : resumeAt, options, PAGE_RECORDS, OptionalLong.empty(), false);
+        ResponseMemory memory = Responses.memory(context, service, EncodedSize::json);
+        // Opening has its own time limits, whose failures let the client retry.
+        context.clearRequestTimeout();
+        CompletableFuture<LiveReader> opening = service.reads().follow(caller, stream, query, memory);
+        context.log().whenComplete().thenRun(() -> {
+            opening.cancel(false);
+            opening.thenAccept(LiveReader::close);
+        });
+        return opening.thenCompose(reader -> (resume.reconnects()
+                        ? reader.isAtEndOfSealedStream()
+                        : CompletableFuture.completedFuture(false))
+                .thenApplyAsync(
+                        atEnd -> atEnd
+                                ? stopReconnecting()
+                                : new EventStream(context, reader, memory, resume).start(resume),
+                        context.eventLoop()));
+    }
+
+    /** Status 204 is the standard's way to tell EventSource that nothing will follow. */
+    private static HttpResponse stopReconnecting() {
+        return HttpResponse.of(ResponseHeaders.of(HttpStatus.NO_CONTENT, HttpHeaderNames.CACHE_CONTROL, "no-store"));
+    }
+
+    private HttpResponse start(ResumePoint resume) {
+        writes.onWritten(this::onWritten);
+        out.write(HEADERS.toBuilder()
+                .set("daybook-stream-id", reader.position().stream().toString())
+                .build());
+        // A client that reconnects knows its position.
+        send(resume.reconnects() ? new byte[0] : encoder.position(), false);
+        return writes.track(out);
+    }
+
+    private void send(byte[] events, boolean last) {
+        Responses.sending(context, memory, events.length);
+        for (HttpData slice : Responses.slices(events)) {
+            if (!out.tryWrite(slice)) {
+                return;
+            }
+        }
+        if (last) {
+            reader.close();
+            out.close();
+        } else {
+            out.whenConsumed()
+                    .thenRunAsync(
+                            () -> {
+                                handedOver = true;
+                                onWritten();
+                            },
+                            context.eventLoop());
+        }
+    }
+
+    private void onWritten() {
+        if (!handedOver || writes.isWriting()) {
+            StalledClients.watch(context, memory.reservation());
+            return;
+        }
+        handedOver = false;
+        memory.reservation().release();
+        reader.next()
+                .thenAcceptAsync(page -> send(encoder.page(page), reader.isFinished()), context.eventLoop())
+                .whenCompleteAsync(
+                        (sent, failure) -> {
+                            if (failure != null && out.isOpen()) {
+                                send(encoder.failure(translate(Futures.cause(failure))), true);
+                            }
+                        },
+                        context.eventLoop());
+    }
+
+    private static StreamException translate(Throwable failure) {
+        if (failure instanceof StreamException known) {
+            return known;
+        }
+        LOG.error("an event stream failed", failure);
+        return new StreamException.Unavailable(
+                Outcome.NOT_APPLIED, "the proxy had an internal error, which it has logged; reconnect", null);
+    }
+}

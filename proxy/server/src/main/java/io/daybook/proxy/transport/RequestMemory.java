@@ -1,0 +1,107 @@
+package io.daybook.proxy.transport;
+
+import com.linecorp.armeria.common.ExchangeType;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.RoutingContext;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.stream.StreamException;
+import io.netty.util.AttributeKey;
+import java.util.function.Function;
+
+/**
+ * Charges the body of one request to the budget for requests, as it arrives and until the response is written. A request
+ * that does not fit is rejected before it is applied.
+ *
+ * <p>Thread safety: safe from any thread, one at a time.
+ */
+public final class RequestMemory {
+    private static final AttributeKey<RequestMemory> KEY = AttributeKey.valueOf(RequestMemory.class, "memory");
+
+    /** A body is in memory together with the records that are decoded from it. */
+    private static final int COPIES = 2;
+
+    /** Requests up to this size, such as commits and commands, are served also while the budget is exhausted. */
+    private static final int FREE_BYTES = 4 << 10;
+
+    private final ServiceRequestContext context;
+    private final Reservation reservation;
+    private volatile long size;
+
+    private RequestMemory(ServiceRequestContext context, Reservation reservation) {
+        this.context = context;
+        this.reservation = reservation;
+    }
+
+    /** Translates a rejection into the exception that fails the body of a request. */
+    public interface Rejection {
+        RuntimeException translate(ServiceRequestContext context, StreamException throttled);
+    }
+
+    /** Returns a decorator that charges the requests of a service to {@code budget}. */
+    public static Function<HttpService, HttpService> decorator(MemoryBudget budget, Rejection rejection) {
+        return service -> new SimpleDecoratingHttpService(service) {
+            @Override
+            public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
+                RequestMemory memory = new RequestMemory(context, budget.newReservation());
+                context.setAttr(KEY, memory);
+                context.log().whenComplete().thenRun(memory.reservation::close);
+                HttpRequest charged = request.peekData(data -> memory.onData(data.length(), rejection));
+                request.whenComplete().thenRun(memory.reservation::clientDone);
+                // Not context.updateRequest(), which would replace the raw path with the normalized one.
+                return unwrap().serve(context, charged);
+            }
+
+            /** For other types, Armeria collects the whole body before it calls the service. */
+            @Override
+            public ExchangeType exchangeType(RoutingContext routing) {
+                return ExchangeType.BIDI_STREAMING;
+            }
+        };
+    }
+
+    private void onData(int bytes, Rejection rejection) {
+        if (!tryResize(size + bytes)) {
+            throw rejection.translate(context, reservation.rejection());
+        }
+        StalledClients.watch(context, reservation);
+    }
+
+    private boolean tryResize(long bytes) {
+        size = bytes;
+        return reservation.tryResize(bytes <= FREE_BYTES ? 0 : COPIES * bytes);
+    }
+
+    /**
+     * Charges bytes that are derived from the body, such as its decompressed form.
+     *
+     * @throws StreamException.Throttled if they do not fit
+     */
+    public static void add(ServiceRequestContext context, long bytes) {
+        RequestMemory memory = context.ownAttr(KEY);
+        if (memory != null) {
+            set(context, memory.size + bytes);
+        }
+    }
+
+    /**
+     * Replaces the charge with that for {@code bytes}, after the data that has arrived was decoded.
+     *
+     * @throws StreamException.Throttled if they do not fit
+     */
+    public static void set(ServiceRequestContext context, long bytes) {
+        RequestMemory memory = context.ownAttr(KEY);
+        if (memory == null) {
+            // The admin port has no budget.
+            return;
+        }
+        memory.reservation.clientDone();
+        if (!memory.tryResize(bytes)) {
+            throw memory.reservation.rejection();
+        }
+    }
+}

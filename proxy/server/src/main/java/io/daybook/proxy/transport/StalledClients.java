@@ -1,0 +1,46 @@
+package io.daybook.proxy.transport;
+
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Disconnects clients that a {@link MemoryBudget} evicts. */
+public final class StalledClients {
+    private static final Logger LOG = LoggerFactory.getLogger(StalledClients.class);
+    private static final long RESET_TIMEOUT_MILLIS = 1_000;
+
+    private StalledClients() {}
+
+    /** Restarts the time that the client of a request has to make progress while it holds {@code reservation}. */
+    public static void watch(ServiceRequestContext context, Reservation reservation) {
+        reservation.awaitClient(() -> context.eventLoop().withoutContext().execute(() -> disconnect(context)));
+    }
+
+    /** Over HTTP/2 the other requests of the connection survive, unless resetting the stream does not end this one. */
+    private static void disconnect(ServiceRequestContext context) {
+        LOG.debug("disconnecting {}, which holds scarce memory and has stalled", context.remoteAddress());
+        if (context.sessionProtocol().isMultiplex()) {
+            context.cancel();
+            context.eventLoop()
+                    .withoutContext()
+                    .schedule(() -> closeConnection(context), RESET_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        } else {
+            closeConnection(context);
+        }
+    }
+
+    private static void closeConnection(ServiceRequestContext context) {
+        Channel channel = context.log().partial().channel();
+        ChannelHandlerContext first =
+                channel == null ? null : channel.pipeline().firstContext();
+        if (first != null && !context.log().isComplete()) {
+            // Bypasses TLS and HTTP/2, whose graceful close would wait for the pending writes.
+            first.close();
+        }
+    }
+}
