@@ -1,5 +1,6 @@
 package io.daybook.namespace.client;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
@@ -136,6 +137,10 @@ final class HeldCursor implements StreamCursor {
 
     @Override
     public CompletableFuture<Void> release() {
+        // The loop may have ended with the namespace, which released the cursor.
+        if (closed.isDone()) {
+            return Futures.own(closed);
+        }
         return submit(result -> {
             if (closed.isDone()) {
                 result.follow(closed);
@@ -148,7 +153,7 @@ final class HeldCursor implements StreamCursor {
 
     @Override
     public CompletableFuture<Void> closed() {
-        return loop.adopt(closed);
+        return closed.isDone() ? Futures.own(closed) : loop.adopt(closed);
     }
 
     /** Always queues the request, so that a call on the loop cannot overtake an earlier one from another thread. */

@@ -132,6 +132,11 @@ final class StoredNamespace implements Namespace {
     }
 
     @Override
+    public CompletableFuture<LogStream> create(String name) {
+        return named(name, parsed -> defaults().thenCompose(config -> create(name, config)));
+    }
+
+    @Override
     public CompletableFuture<LogStream> createAtVersion(String name, StreamConfig config, OptionalLong nameVersion) {
         Objects.requireNonNull(config, "a stream is created with a configuration, such as StreamConfig.DEFAULT");
         return named(
@@ -247,6 +252,12 @@ final class StoredNamespace implements Namespace {
     public CompletableFuture<StreamInfo> truncate(String name, StartPosition before) {
         check(before);
         return withStream(name, stream -> stream.truncate(before));
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
+        check(options);
+        return withStream(name, stream -> stream.seal(options));
     }
 
     @Override
