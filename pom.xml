@@ -32,6 +32,7 @@
     <module>benchmarks</module>
     <module>tutorials</module>
     <module>dist</module>
+    <module>shaded</module>
   </modules>
 
   <properties>
@@ -109,6 +110,7 @@
     <license.plugin.version>2.7.1</license.plugin.version><!-- 2.9 wants Maven 3.9 -->
     <protobuf.plugin.version>3.10.3</protobuf.plugin.version>
     <resources.plugin.version>3.5.0</resources.plugin.version>
+    <shade.plugin.version>3.6.2</shade.plugin.version>
     <site.plugin.version>3.21.0</site.plugin.version>
     <source.plugin.version>3.4.0</source.plugin.version>
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
@@ -212,6 +214,21 @@
       <dependency>
         <groupId>io.daybook</groupId>
         <artifactId>daybook-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-namespace-shaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-testkit-shaded</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -115,7 +115,7 @@ keep_classes() {
 
 # Prints the slowest classes, the failed and skipped tests and the totals, from Surefire's reports.
 summary() {
-    find "$root"/*/target/surefire-reports -name 'TEST-*.xml' -exec cat {} + 2>/dev/null | LC_ALL=C awk -f "$root/dist/test-summary.awk"
+    find "$root"/*/target/surefire-reports "$root"/*/*/target/surefire-reports -name 'TEST-*.xml' -exec cat {} + 2>/dev/null | LC_ALL=C awk -f "$root/dist/test-summary.awk"
 }
 
 run_tests() {
@@ -135,7 +135,7 @@ run_tests() {
         esac
     done
     find_maven
-    rm -rf "$root"/*/target/surefire-reports # reports of tests that no longer exist would be counted
+    rm -rf "$root"/*/target/surefire-reports "$root"/*/*/target/surefire-reports # reports of tests that no longer exist would be counted
     # Independent modules build in parallel, except with --all, whose benchmarks need the whole machine.
     # shellcheck disable=SC2086
     (cd "$root" && mvn -B ${long:--T2} ${DAYBOOK_MAVEN_OPTS:-} verify)

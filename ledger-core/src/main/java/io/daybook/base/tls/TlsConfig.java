@@ -4,8 +4,6 @@ import io.daybook.base.config.ConfigSection;
 import io.daybook.base.error.Check;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,24 +62,6 @@ public record TlsConfig(
     /** These files, with TLS 1.2 or without. */
     public TlsConfig withOldVersions(boolean spoken) {
         return new TlsConfig(certificate, key, authorities, password, spoken);
-    }
-
-    /** All files, each once. */
-    List<Path> files() {
-        List<Path> all = new ArrayList<>();
-        for (Path file : new Path[] {certificate, key, authorities, password}) {
-            if (file != null && !all.contains(file)) {
-                all.add(file);
-            }
-        }
-        return all;
-    }
-
-    /** Whether {@code file} holds a secret. */
-    boolean secret(Path file) {
-        return file.equals(password)
-                || file.equals(key)
-                || (file.equals(certificate) && (key == null || TlsFiles.isPkcs12(file)));
     }
 
     /** Returns a builder that starts without any file and accepts TLS 1.3 only. */

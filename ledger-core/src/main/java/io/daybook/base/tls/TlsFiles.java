@@ -23,8 +23,10 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,16 +50,30 @@ final class TlsFiles {
         this.contents = contents;
     }
 
-    static boolean isPkcs12(Path file) {
+    private static boolean isPkcs12(Path file) {
         String name = file.toString();
         return name.endsWith(".p12") || name.endsWith(".pfx");
     }
 
+    /** Returns the configured files without duplicates. */
+    private static List<Path> paths(TlsConfig config) {
+        return Stream.of(config.certificate(), config.key(), config.authorities(), config.password())
+                .filter(Objects::nonNull)
+                .distinct()
+                .toList();
+    }
+
+    private static boolean isSecret(TlsConfig config, Path file) {
+        return file.equals(config.password())
+                || file.equals(config.key())
+                || (file.equals(config.certificate()) && (config.key() == null || isPkcs12(file)));
+    }
+
     static TlsFiles read(TlsConfig config) {
         Map<Path, byte[]> contents = new LinkedHashMap<>();
-        for (Path file : config.files()) {
+        for (Path file : paths(config)) {
             try {
-                if (config.secret(file)) {
+                if (isSecret(config, file)) {
                     Secret.checkPrivate(file);
                 }
                 if (Files.size(file) > SIZE_MAX) {
