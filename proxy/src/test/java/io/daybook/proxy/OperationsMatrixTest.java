@@ -11,6 +11,7 @@ import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.http.HttpApi;
+import io.daybook.proxy.http.Route;
 import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.Config;
@@ -195,6 +196,13 @@ class OperationsMatrixTest {
         REQUESTS.put("POST /orders%2Fnone/records", new Row(Permission.APPEND, false, none));
         REQUESTS.put("POST /orders%2Fnone:truncate", new Row(Permission.TRUNCATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:seal", new Row(Permission.OWN, false, none));
+        REQUESTS.put("PATCH /orders%2Fnone", new Row(Permission.CREATE, false, none));
+        REQUESTS.put("POST /orders%2Fnone:rename", new Row(Permission.DELETE, false, none));
+        REQUESTS.put("GET /orders%2Fnone/records/0", new Row(Permission.READ, false, none));
+        REQUESTS.put("GET /orders%2Fnone/cursors", new Row(Permission.CURSOR, false, none));
+        REQUESTS.put("GET /orders%2Fnone/cursors/c", new Row(Permission.CURSOR, false, none));
+        REQUESTS.put("PUT /orders%2Fnone/cursors/c", new Row(Permission.CURSOR, false, none));
+        REQUESTS.put("DELETE /orders%2Fnone/cursors/c", new Row(Permission.CURSOR, false, none));
     }
 
     @BeforeAll
@@ -301,12 +309,9 @@ class OperationsMatrixTest {
                         .toList());
 
         Set<String> served = new TreeSet<>();
-        for (HttpMethod method : HttpMethod.knownMethods()) {
-            for (String path : List.of("", "/x", "/x/records", "/x:truncate", "/x:seal", "/x:other", "/x/other")) {
-                served.add(HttpApi.kind(method, "/v1/streams" + path));
-            }
+        for (Route route : Route.values()) {
+            served.add(route.label());
         }
-        served.remove("other");
         assertThat(REQUESTS.keySet().stream()
                         .map(row -> HttpApi.kind(
                                 HttpMethod.valueOf(row.split(" ", -1)[0]), "/v1/streams" + row.split(" ", -1)[1])))

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The contract of docs/proxy.md, as a program sees it that knows nothing but HTTP. */
+/** The contract of docs/http.md, as a plain HTTP client sees it. */
 class HttpApiTest {
     private static final HttpClient CLIENT =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -237,7 +237,7 @@ class HttpApiTest {
         send("PUT", url + "/strict", "");
         String records = url + "/strict/records";
         assertThat(send("GET", url + "/strict/nothing", "").statusCode()).isEqualTo(404);
-        assertThat(send("PATCH", url + "/strict", "").statusCode()).isEqualTo(405);
+        assertThat(send("POST", url + "/strict", "").statusCode()).isEqualTo(405);
         assertThat(send("POST", records, "x").statusCode()).isEqualTo(415);
         assertThat(send("GET", records + "?from=yesterday", "").body())
                 .contains("from is head, tail or a whole number");
@@ -277,7 +277,7 @@ class HttpApiTest {
                         send("DELETE", url + "/misspelt?ID=123", "")))
                 .allMatch(response ->
                         response.statusCode() == 400 && response.body().contains("'ID'"));
-        assertThat(send("GET", url + "/misspelt?ID=123", "").body()).contains("\"head\":0,\"tail\":1,\"sealed\":false");
+        assertThat(send("GET", url + "/misspelt?_=123", "").body()).contains("\"head\":0,\"tail\":1,\"sealed\":false");
     }
 
     @Test

@@ -1,65 +1,72 @@
 package io.daybook.proxy.http;
 
 import io.daybook.stream.StreamException;
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a path is about: {@code /v1/streams}, {@code /v1/streams/NAME}, {@code /v1/streams/NAME/records} or {@code /v1/streams/NAME:VERB}.
+ * The resource that a request's path names.
  *
- * @param stream name of the stream, or null for all of them
- * @param part {@code records}, a verb with its colon, or an empty word
+ * @param stream the name of the stream, or null for the list of streams
+ * @param part {@code records}, {@code cursors}, a custom method with its colon, or an empty string
+ * @param item the offset of a record or the name of a cursor, or an empty string
  */
-record Target(@Nullable String stream, String part) {
+record Target(@Nullable String stream, String part, String item) {
     private static final String ROOT = "/v1/streams";
 
-    /** Reads the path of a request, as it was sent; null if it is about nothing. Fails with Invalid where percent signs make no sense. */
-    static @Nullable Target parse(String path) {
-        int end = path.indexOf('?');
-        String whole = end < 0 ? path : path.substring(0, end);
-        if (!whole.startsWith(ROOT)) {
-            return null;
-        }
-        String rest = whole.substring(ROOT.length());
-        if (rest.isEmpty() || rest.equals("/")) {
-            return new Target(null, "");
-        }
-        String[] steps = rest.split("/", -1);
-        if (!steps[0].isEmpty() || steps.length > 3 || steps[1].isEmpty()) {
-            return null;
-        }
-        if (steps.length == 3) {
-            return steps[2].equals("records") ? new Target(decode(steps[1]), "records") : null;
-        }
-        int colon = steps[1].lastIndexOf(':');
-        return colon < 0
-                ? new Target(decode(steps[1]), "")
-                : new Target(decode(steps[1].substring(0, colon)), steps[1].substring(colon));
+    Target(@Nullable String stream, String part) {
+        this(stream, part, "");
     }
 
-    private static String decode(String step) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            for (int i = 0; i < step.length(); i++) {
-                char c = step.charAt(i);
-                if (c == '%') {
-                    bytes.write(Integer.parseInt(step, i + 1, i + 3, 16));
-                    i += 2;
-                } else {
-                    bytes.writeBytes(String.valueOf(c).getBytes(StandardCharsets.UTF_8));
-                }
-            }
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes.toByteArray()))
-                    .toString();
-        } catch (IndexOutOfBoundsException | NumberFormatException | CharacterCodingException malformed) {
-            throw new StreamException.Invalid(
-                    "'%s' is no name in a path: write its bytes in UTF-8, and each that is not a letter or digit as %%xx"
-                            .formatted(step));
+    /**
+     * Parses a path as it was sent, with or without its query.
+     *
+     * @return null if the path has none of the API's forms
+     * @throws StreamException.Invalid if a name is not percent-encoded UTF-8
+     */
+    static @Nullable Target parse(String rawPath) {
+        int query = rawPath.indexOf('?');
+        String path = query < 0 ? rawPath : rawPath.substring(0, query);
+        if (path.equals(ROOT) || path.equals(ROOT + "/")) {
+            return new Target(null, "");
         }
+        if (!path.startsWith(ROOT + "/")) {
+            return null;
+        }
+        String[] segments = path.substring(ROOT.length() + 1).split("/", -1);
+        String name = segments[0];
+        if (name.isEmpty() || segments.length > 3 || segments[segments.length - 1].isEmpty()) {
+            return null;
+        }
+        if (segments.length == 1) {
+            int colon = name.lastIndexOf(':');
+            return colon < 0
+                    ? new Target(PercentEncoding.decode(name), "")
+                    : new Target(PercentEncoding.decode(name.substring(0, colon)), name.substring(colon));
+        }
+        if (!segments[1].equals("records") && !segments[1].equals("cursors")) {
+            return null;
+        }
+        return new Target(
+                PercentEncoding.decode(name),
+                segments[1],
+                segments.length == 3 ? PercentEncoding.decode(segments[2]) : "");
+    }
+
+    /** Returns the path template under which {@link Route} lists this resource. */
+    String template() {
+        if (stream == null) {
+            return ROOT;
+        }
+        String base = ROOT + "/{stream}";
+        return switch (part) {
+            case "records" -> base + (item.isEmpty() ? "/records" : "/records/{offset}");
+            case "cursors" -> base + (item.isEmpty() ? "/cursors" : "/cursors/{cursor}");
+            default -> base + part;
+        };
+    }
+
+    /** Returns the path of the stream with this name. */
+    static String pathOf(String stream) {
+        return ROOT + "/" + PercentEncoding.encode(stream);
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Streams for programs that speak HTTP: {@link io.daybook.proxy.http.HttpApi} finds out what is asked for; records and answers are JSON, lines of text, or events. The contract is in
- * docs/proxy.md.
+ * The HTTP adapter of {@link io.daybook.proxy.service.StreamService}. {@link io.daybook.proxy.http.Route} lists the
+ * requests, and {@link io.daybook.proxy.http.HttpApi} serves them. The API is described in docs/http.md.
  */
 @NullMarked
 package io.daybook.proxy.http;

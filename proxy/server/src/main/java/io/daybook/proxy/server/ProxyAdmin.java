@@ -7,12 +7,12 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.AdminServer;
 import io.daybook.admin.AdminToken;
-import io.daybook.admin.Problem;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.proxy.http.HttpApi;
+import io.daybook.proxy.http.Problems;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -92,13 +92,15 @@ final class ProxyAdmin implements AutoCloseable {
     private HttpResponse answer(ServiceRequestContext context, HttpRequest request) {
         HttpApi known = streams;
         if (known == null) {
-            return Problem.of(HttpStatus.SERVICE_UNAVAILABLE, "the proxy is starting; ask again in a moment");
+            return Problems.of(
+                    HttpStatus.SERVICE_UNAVAILABLE, "UNAVAILABLE", "the proxy is starting; retry in a moment");
         }
         boolean knows = token != null && token.isIn(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""));
         return guarded && !knows
-                ? Problem.of(
+                ? Problems.of(
                         HttpStatus.UNAUTHORIZED,
-                        "streams of this proxy are not for everybody: send its admin token as 'Authorization: Bearer TOKEN'")
+                        "UNAUTHENTICATED",
+                        "this proxy requires authentication: send its admin token as 'Authorization: Bearer TOKEN'")
                 : known.serve(context, request);
     }
 

@@ -1,0 +1,36 @@
+package io.daybook.proxy.http;
+
+/** The query parameters of the HTTP API. {@link Route} says which request accepts which. */
+public enum Parameter {
+    ID("id"),
+    PREFIX("prefix"),
+    AFTER("after"),
+    LIMIT("limit"),
+    FROM("from"),
+    SINCE("since"),
+    LAST("last"),
+    CURSOR("cursor"),
+    FROM_TXID("fromTxid"),
+    WAIT("wait"),
+    MIN_OFFSET("minOffset"),
+    LAST_EVENT_ID("lastEventId"),
+    TICKET("ticket"),
+    EXPECTED_OFFSET("expectedOffset"),
+    FENCE("fence"),
+    PRODUCER("producer"),
+    EPOCH("epoch"),
+    SEQUENCE("sequence"),
+    KEY("key"),
+    TXID("txid");
+
+    private final String queryName;
+
+    Parameter(String queryName) {
+        this.queryName = queryName;
+    }
+
+    /** Returns the name in a query string, which is case-sensitive. */
+    public String queryName() {
+        return queryName;
+    }
+}

@@ -1,0 +1,126 @@
+package io.daybook.proxy.http;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Recognizes query parameters that a client evidently expects to have an effect: the API's own parameters and fields,
+ * the names that similar APIs use for them, and misspellings. Case, punctuation and subscripts are disregarded.
+ */
+final class ParameterLookalikes {
+    private static final List<String> BODY_FIELDS = List.of(
+            "before",
+            "name",
+            "offset",
+            "rewind",
+            "takeOver",
+            "text",
+            "value",
+            "keyBase64",
+            "header",
+            "headers",
+            "records",
+            "timestamp",
+            "next",
+            "head",
+            "tail",
+            "stream",
+            "settings");
+    private static final List<String> SYNONYMS = List.of(
+            "streamId",
+            "start",
+            "startOffset",
+            "startTime",
+            "fromOffset",
+            "fromTime",
+            "fromCursor",
+            "position",
+            "time",
+            "to",
+            "until",
+            "end",
+            "endOffset",
+            "maxOffset",
+            "firstOffset",
+            "lastOffset",
+            "nextOffset",
+            "count",
+            "max",
+            "maxRecords",
+            "maxBytes",
+            "size",
+            "page",
+            "pageSize",
+            "pageToken",
+            "perPage",
+            "skip",
+            "timeout",
+            "timeoutMs",
+            "waitMs",
+            "follow",
+            "format",
+            "group",
+            "consumer",
+            "commit",
+            "expected",
+            "producerId",
+            "producerEpoch",
+            "producerSequence",
+            "seq",
+            "retention",
+            "ttl",
+            "create",
+            "dryRun");
+
+    /** Shorter names are one edit away from too many unrelated words. */
+    private static final int MISSPELT_LENGTH_MIN = 5;
+
+    private static final Pattern SEPARATORS = Pattern.compile("[^a-z0-9]|\\d+]");
+    private static final Set<String> PARAMETERS =
+            normalize(Arrays.stream(Parameter.values()).map(Parameter::queryName));
+    private static final Set<String> OTHERS =
+            normalize(Stream.of(BODY_FIELDS, SYNONYMS, SettingsJson.FIELDS).flatMap(List::stream));
+
+    private ParameterLookalikes() {}
+
+    static boolean contains(String name) {
+        String normalized = normalize(name);
+        return PARAMETERS.contains(normalized)
+                || OTHERS.contains(normalized)
+                || PARAMETERS.stream().anyMatch(parameter -> isMisspelling(normalized, parameter));
+    }
+
+    private static Set<String> normalize(Stream<String> names) {
+        return names.map(ParameterLookalikes::normalize).collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static String normalize(String name) {
+        return SEPARATORS.matcher(name.toLowerCase(Locale.ROOT)).replaceAll("");
+    }
+
+    /** Returns whether two adjacent letters are swapped or, in a longer name, one is added, missing or wrong. */
+    private static boolean isMisspelling(String name, String parameter) {
+        int shorter = Math.min(name.length(), parameter.length());
+        int prefix = 0;
+        while (prefix < shorter && name.charAt(prefix) == parameter.charAt(prefix)) {
+            prefix++;
+        }
+        int suffix = 0;
+        while (suffix < shorter - prefix
+                && name.charAt(name.length() - 1 - suffix) == parameter.charAt(parameter.length() - 1 - suffix)) {
+            suffix++;
+        }
+        String typed = name.substring(prefix, name.length() - suffix);
+        String meant = parameter.substring(prefix, parameter.length() - suffix);
+        boolean swapped = meant.length() == 2
+                && typed.length() == 2
+                && typed.charAt(0) == meant.charAt(1)
+                && typed.charAt(1) == meant.charAt(0);
+        return swapped || (parameter.length() >= MISSPELT_LENGTH_MIN && typed.length() <= 1 && meant.length() <= 1);
+    }
+}

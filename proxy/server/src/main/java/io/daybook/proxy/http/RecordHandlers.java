@@ -1,0 +1,165 @@
+package io.daybook.proxy.http;
+
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.util.TimeoutMode;
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.service.Appended;
+import io.daybook.proxy.service.Page;
+import io.daybook.proxy.service.PageQuery;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.transport.Responses;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Translates the requests that append and read records. */
+final class RecordHandlers {
+    private static final int RECORDS_DEFAULT = 1_000;
+
+    /** A record that was just appended through another proxy becomes readable here a moment later. */
+    private static final Duration RECORD_WAIT = Duration.ofSeconds(1);
+
+    private final StreamService service;
+
+    RecordHandlers(StreamService service) {
+        this.service = service;
+    }
+
+    CompletableFuture<HttpResponse> append(Exchange exchange, byte[] body) {
+        AppendBody append = AppendBody.parse(exchange.requestType(), body, exchange.query());
+        return service.writes()
+                .append(exchange.caller(), exchange.stream(), append.records(), append.options())
+                .thenApply(RecordHandlers::appended);
+    }
+
+    private static HttpResponse appended(Appended appended) {
+        AppendResult result = appended.result();
+        return JsonResponses.of(headers(HttpStatus.OK, appended.stream()), out -> {
+            out.writeStartObject();
+            JsonBytes.writeLong(out, "firstOffset", result.firstOffset());
+            JsonBytes.writeLong(out, "lastOffset", result.lastOffset());
+            if (result.duplicate()) {
+                out.writeBooleanField("duplicate", true);
+            } else {
+                out.writeNumberField("timestamp", result.timestamp());
+            }
+            out.writeEndObject();
+        });
+    }
+
+    CompletableFuture<HttpResponse> read(Exchange exchange) {
+        StartPosition from = StartPositions.parse(exchange.query());
+        return exchange.responseType().equals(MediaTypes.EVENTS) ? follow(exchange, from) : readPage(exchange, from);
+    }
+
+    private CompletableFuture<HttpResponse> follow(Exchange exchange, StartPosition from) {
+        exchange.query()
+                .reject(
+                        "does not apply to an event stream, which continues until the client closes it",
+                        Parameter.LIMIT,
+                        Parameter.WAIT,
+                        Parameter.MIN_OFFSET);
+        if (exchange.context().method() == HttpMethod.HEAD) {
+            // The read only checks the stream and the position. The length of an event stream is unknown.
+            return fetch(exchange, new PageQuery(from, ReaderOptions.DEFAULT, 1, Duration.ZERO, 0), memory(exchange))
+                    .thenApply(page -> HttpResponse.of(EventStream.HEADERS.toBuilder()
+                            .set(ApiHeaders.STREAM_ID, page.stream().toString())
+                            .contentLengthUnknown()
+                            .build()));
+        }
+        return EventStream.open(exchange.context(), service, exchange.caller(), exchange.stream(), from);
+    }
+
+    private CompletableFuture<HttpResponse> readPage(Exchange exchange, StartPosition from) {
+        Query query = exchange.query();
+        String onlyEvents = "applies only to event streams; send 'Accept: text/event-stream', or use from";
+        query.reject(onlyEvents, Parameter.LAST_EVENT_ID);
+        if (!exchange.context()
+                .request()
+                .headers()
+                .get(HttpHeaderNames.LAST_EVENT_ID, "")
+                .isEmpty()) {
+            throw new StreamException.Invalid("Last-Event-ID " + onlyEvents);
+        }
+        long limit = query.integer(Parameter.LIMIT, RECORDS_DEFAULT, 1, ServiceLimits.RECORDS_MAX);
+        Duration wait = Duration.ofMillis(query.integer(Parameter.WAIT, 0, 0, ServiceLimits.WAIT_MAX.toMillis()));
+        PageQuery page =
+                new PageQuery(from, ReaderOptions.DEFAULT, limit, wait, query.integer(Parameter.MIN_OFFSET, 0));
+        exchange.context().setRequestTimeout(TimeoutMode.SET_FROM_NOW, ServiceLimits.readTimeout(wait));
+        ResponseMemory memory = memory(exchange);
+        return fetch(exchange, page, memory)
+                .thenApply(found -> Responses.of(
+                        exchange.context(),
+                        PageFormat.headers(exchange, found),
+                        PageFormat.body(exchange.responseType(), found),
+                        memory));
+    }
+
+    CompletableFuture<HttpResponse> readOne(Exchange exchange) {
+        long offset = Integers.parse("the offset in the path", exchange.target().item(), 0, Long.MAX_VALUE);
+        PageQuery query = new PageQuery(StartPosition.offset(offset), ReaderOptions.DEFAULT, 1, RECORD_WAIT, 0);
+        ResponseMemory memory = memory(exchange);
+        return fetch(exchange, query, memory)
+                .thenApply(page -> {
+                    if (page.records().isEmpty()) {
+                        throw new StreamException.OffsetBeyondTail(
+                                page.tail(),
+                                "stream %s has no record at offset %d: the tail is at %d"
+                                        .formatted(exchange.streamName(), offset, page.tail()));
+                    }
+                    return record(
+                            exchange, page.stream(), page.records().iterator().next(), memory);
+                })
+                .exceptionallyCompose(thrown -> {
+                    Throwable failure = Futures.cause(thrown);
+                    return failure instanceof StreamException.OffsetBeyondTail
+                                    || failure instanceof StreamException.OffsetTruncated
+                            ? CompletableFuture.completedFuture(
+                                    Problems.of(HttpStatus.NOT_FOUND, (StreamException) failure))
+                            : CompletableFuture.failedFuture(failure);
+                });
+    }
+
+    private static HttpResponse record(Exchange exchange, StreamId stream, ReadRecord record, ResponseMemory memory) {
+        boolean raw = exchange.responseType().equals(MediaTypes.BINARY);
+        boolean noContent = raw && record.content().value() == null;
+        ResponseHeadersBuilder headers = headers(noContent ? HttpStatus.NO_CONTENT : HttpStatus.OK, stream)
+                .setLong(ApiHeaders.TIMESTAMP, record.timestamp());
+        if (noContent) {
+            return HttpResponse.of(headers.build());
+        }
+        return Responses.of(
+                exchange.context(),
+                headers.contentType(raw ? MediaType.OCTET_STREAM : MediaType.JSON_UTF_8)
+                        .build(),
+                raw ? record.value() : JsonBytes.toLine(out -> RecordJson.write(out, record)),
+                memory);
+    }
+
+    private CompletableFuture<Page> fetch(Exchange exchange, PageQuery query, ResponseMemory memory) {
+        return exchange.cancellable(service.reads().read(exchange.caller(), exchange.stream(), query, memory));
+    }
+
+    private ResponseMemory memory(Exchange exchange) {
+        boolean raw = exchange.responseType().equals(MediaTypes.TEXT)
+                || exchange.responseType().equals(MediaTypes.BINARY);
+        return Responses.memory(exchange.context(), service, raw ? EncodedSize::raw : EncodedSize::json);
+    }
+
+    private static ResponseHeadersBuilder headers(HttpStatus status, StreamId stream) {
+        return ResponseHeaders.builder(status).set(ApiHeaders.STREAM_ID, stream.toString());
+    }
+}

@@ -1,0 +1,71 @@
+package io.daybook.proxy.http;
+
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+
+/** Parses the query parameters that say where a read starts. */
+final class StartPositions {
+    private static final List<Parameter> PARAMETERS =
+            List.of(Parameter.FROM, Parameter.SINCE, Parameter.LAST, Parameter.CURSOR, Parameter.FROM_TXID);
+    private static final int DATE_LENGTH = "2026-01-31".length();
+
+    private StartPositions() {}
+
+    /**
+     * Returns the position that {@code query} names, or the head if it names none.
+     *
+     * @throws StreamException.Invalid if it is malformed, or if there are several
+     */
+    static StartPosition parse(Query query) {
+        List<Parameter> given = PARAMETERS.stream().filter(query::has).toList();
+        if (given.isEmpty()) {
+            return StartPosition.head();
+        }
+        if (given.size() > 1) {
+            throw new StreamException.Invalid(
+                    "the query has several start positions (%s); send only one".formatted(Query.names(given)));
+        }
+        Parameter parameter = given.get(0);
+        String value = query.get(parameter, "");
+        return switch (parameter) {
+            case SINCE -> StartPosition.time(time(value));
+            case LAST -> StartPosition.last(query.integer(parameter, 0));
+            case CURSOR -> StartPosition.cursor(value);
+            case FROM_TXID -> StartPosition.txid(query.integer(parameter, 0));
+            default -> from(value);
+        };
+    }
+
+    private static StartPosition from(String value) {
+        if (value.equals("head") || value.equals("tail")) {
+            return value.equals("head") ? StartPosition.head() : StartPosition.tail();
+        }
+        if (!value.matches("\\d+")) {
+            throw new StreamException.Invalid(
+                    "from is head, tail or a whole number, not '%s'; other start positions are since=TIME, last=COUNT and cursor=NAME"
+                            .formatted(value));
+        }
+        return StartPosition.offset(Integers.parse("from", value, 0, Long.MAX_VALUE));
+    }
+
+    private static Instant time(String value) {
+        if (value.matches("\\d+")) {
+            return Instant.ofEpochMilli(Integers.parse("since", value, 0, Long.MAX_VALUE));
+        }
+        // RFC 3339 allows a space instead of the T. Any other space is the + of an offset that was not escaped.
+        String text = value.indexOf(' ') == DATE_LENGTH ? value.replaceFirst(" ", "T") : value;
+        try {
+            // Timestamps are whole milliseconds, and none before the time may be returned.
+            Instant time = OffsetDateTime.parse(text.replace(' ', '+')).toInstant();
+            return Instant.ofEpochMilli(time.plusNanos(999_999).toEpochMilli());
+        } catch (DateTimeParseException | ArithmeticException malformed) {
+            throw new StreamException.Invalid(
+                    "since is an RFC 3339 time such as 2026-01-31T12:00:00Z, or milliseconds since 1970, not '%s'"
+                            .formatted(value));
+        }
+    }
+}

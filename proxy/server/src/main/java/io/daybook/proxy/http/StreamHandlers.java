@@ -1,0 +1,147 @@
+package io.daybook.proxy.http;
+
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.ResponseHeaders;
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.service.NamePage;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.service.StreamSettings;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Translates the requests that list, create, describe, change and delete streams. */
+final class StreamHandlers {
+    private final StreamService service;
+
+    StreamHandlers(StreamService service) {
+        this.service = service;
+    }
+
+    CompletableFuture<HttpResponse> list(Exchange exchange) {
+        Query query = exchange.query();
+        return exchange.cancellable(service.streams()
+                        .list(
+                                exchange.caller(),
+                                query.get(Parameter.PREFIX, ""),
+                                query.get(Parameter.AFTER, ""),
+                                query.integer(Parameter.LIMIT, ServiceLimits.NAMES_MAX, 1, ServiceLimits.NAMES_MAX)))
+                .thenApply(StreamHandlers::names);
+    }
+
+    private static HttpResponse names(NamePage page) {
+        return JsonResponses.ok(out -> {
+            out.writeStartObject();
+            out.writeArrayFieldStart("streams");
+            for (String name : page.names()) {
+                out.writeStartObject();
+                out.writeStringField("name", name);
+                out.writeEndObject();
+            }
+            out.writeEndArray();
+            if (page.next().isPresent()) {
+                out.writeStringField("next", page.next().get());
+            }
+            out.writeEndObject();
+        });
+    }
+
+    CompletableFuture<HttpResponse> create(Exchange exchange, byte[] body) {
+        StreamSettings settings = RequestBody.isEmpty(body) ? new StreamSettings() : SettingsJson.parse(body);
+        boolean conditional =
+                Preconditions.requiresAbsence(exchange.context().request().headers());
+        return service.streams()
+                .create(exchange.caller(), exchange.streamName(), settings, OptionalLong.empty())
+                .thenApply(info -> created(info))
+                .exceptionallyCompose(
+                        failure -> conditional && Futures.cause(failure) instanceof StreamException.AlreadyExists exists
+                                ? CompletableFuture.completedFuture(Problems.of(HttpStatus.PRECONDITION_FAILED, exists))
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    CompletableFuture<HttpResponse> describe(Exchange exchange) {
+        return exchange.cancellable(service.streams().describe(exchange.caller(), exchange.stream()))
+                .thenApply(StreamHandlers::described);
+    }
+
+    CompletableFuture<HttpResponse> update(Exchange exchange, byte[] body) {
+        return service.streams()
+                .configure(exchange.caller(), exchange.stream(), SettingsJson.parse(body))
+                .thenApply(StreamHandlers::described);
+    }
+
+    CompletableFuture<HttpResponse> delete(Exchange exchange) {
+        return service.streams()
+                .delete(exchange.caller(), exchange.stream())
+                .thenApply(deleted -> HttpResponse.of(HttpStatus.NO_CONTENT));
+    }
+
+    CompletableFuture<HttpResponse> truncate(Exchange exchange, byte[] body) {
+        StartPosition before = StartPosition.offset(JsonInput.parse(body, StreamHandlers::readBefore));
+        return service.streams()
+                .truncate(exchange.caller(), exchange.stream(), before, true, OptionalLong.empty())
+                .thenApply(StreamHandlers::described);
+    }
+
+    private static long readBefore(JsonInput in) throws IOException {
+        in.requireObject("the body");
+        long before = -1;
+        for (String field = in.nextField(); field != null; field = in.nextField()) {
+            if (!field.equals("before")) {
+                throw JsonInput.unknownField(field, "before");
+            }
+            before = in.integer(field);
+        }
+        JsonInput.require(before >= 0, "the body needs the first offset to keep, such as {\"before\":1000}");
+        return before;
+    }
+
+    CompletableFuture<HttpResponse> seal(Exchange exchange) {
+        return service.writes().seal(exchange.caller(), exchange.stream()).thenApply(StreamHandlers::described);
+    }
+
+    /** The response has only the new name, so that a rename that succeeded cannot fail while it is described. */
+    CompletableFuture<HttpResponse> rename(Exchange exchange, byte[] body) {
+        String name = JsonInput.parse(body, StreamHandlers::readName);
+        StreamRef stream = exchange.stream();
+        return service.streams()
+                .rename(exchange.caller(), stream, name, OptionalLong.empty())
+                .thenApply(renamed -> JsonResponses.of(
+                        ResponseHeaders.builder(HttpStatus.OK).set(HttpHeaderNames.LOCATION, Target.pathOf(name)),
+                        out -> {
+                            out.writeStartObject();
+                            out.writeStringField("name", name);
+                            out.writeEndObject();
+                        }));
+    }
+
+    private static String readName(JsonInput in) throws IOException {
+        in.requireObject("the body");
+        String name = "";
+        for (String field = in.nextField(); field != null; field = in.nextField()) {
+            if (!field.equals("name")) {
+                throw JsonInput.unknownField(field, "name");
+            }
+            name = in.string(field);
+        }
+        JsonInput.require(!name.isEmpty(), "the body needs the new name, such as {\"name\":\"orders-2\"}");
+        return name;
+    }
+
+    private static HttpResponse described(StreamInfo info) {
+        return JsonResponses.ok(out -> StreamJson.write(out, info));
+    }
+
+    private static HttpResponse created(StreamInfo info) {
+        return JsonResponses.of(
+                ResponseHeaders.builder(HttpStatus.CREATED).set(HttpHeaderNames.LOCATION, Target.pathOf(info.name())),
+                out -> StreamJson.write(out, info));
+    }
+}

@@ -1,0 +1,82 @@
+package io.daybook.proxy.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class QueryTest {
+    private static StartPosition start(String query) {
+        return StartPositions.parse(Query.parse("/?" + query, Route.READ_RECORDS));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "offset=2",
+                "start=2",
+                "From=2",
+                "form=2",
+                "limt=2",
+                "min_offset=2",
+                "from[]=2",
+                "from%5B0%5D=2",
+                "ID=1",
+                "expectedOffset=0",
+                "retentionAge=7d",
+                "prefix=a",
+                "from=1&from=1",
+                "from=1&last=1",
+                "from=",
+                "from=-1",
+                "from=99999999999999999999",
+                "last=x",
+                "since=yesterday",
+                "since=2026-01-31T12:00:00",
+                "cursor=%FF"
+            })
+    void rejectsWhatItCannotApply(String query) {
+        assertThatThrownBy(() -> start(query)).isInstanceOf(StreamException.Invalid.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "_=1", "t=1&t=2", "ts=1", "v=3", "cb=1", "nocache", "0.123", "utm_source=%FF", "&&"})
+    void ignoresWhatMeansNothing(String query) {
+        assertThat(start(query)).isEqualTo(StartPosition.head());
+    }
+
+    @Test
+    void requestsThatCannotBeUndoneIgnoreNothing() {
+        assertThatThrownBy(() -> Query.parse("/?idd=1", Route.RENAME_STREAM)).hasMessageContaining("'idd'");
+        assertThatThrownBy(() -> Query.parse("/?_=1", Route.DELETE_STREAM)).hasMessageContaining("accepts id");
+    }
+
+    @Test
+    void parsesStartPositions() {
+        assertThat(start("from=tail")).isEqualTo(StartPosition.tail());
+        assertThat(start("from=7")).isEqualTo(StartPosition.offset(7));
+        assertThat(start("last=7")).isEqualTo(StartPosition.last(7));
+        assertThat(start("fromTxid=7")).isEqualTo(StartPosition.txid(7));
+        assertThat(start("cursor=a;b+%C3%A9")).isEqualTo(StartPosition.cursor("a;b \u00e9"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "1769860800000",
+                "2026-01-31T12:00:00Z",
+                "2026-01-31t12:00:00z",
+                "2026-01-31T13:00:00%2B01:00",
+                "2026-01-31T13:00:00+01:00",
+                "2026-01-31%2007:00:00-05:00",
+                "2026-01-31T11:59:59.9991Z"
+            })
+    void parsesTimes(String time) {
+        assertThat(start("since=" + time)).isEqualTo(StartPosition.time(Instant.parse("2026-01-31T12:00:00Z")));
+    }
+}
