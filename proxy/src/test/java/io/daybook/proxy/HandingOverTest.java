@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.linecorp.armeria.client.grpc.GrpcClients;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.seam.HostPort;
 import io.daybook.namespace.Daybook;
@@ -11,6 +12,7 @@ import io.daybook.namespace.LogWriter;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.proto.AppendRequest;
+import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.wire.ProxyState;
@@ -127,8 +129,14 @@ class HandingOverTest {
                 .addRecords(Record.newBuilder().setValue(ByteString.copyFromUtf8("x")))
                 .build();
 
-        assertThat(CALLS.append(first, request).join().getFirstOffset()).isZero();
-        assertThat(CALLS.append(second, request).join().getFirstOffset()).isEqualTo(1);
+        assertThat(GrpcClients.newClient(first, DataGrpc.DataBlockingStub.class)
+                        .append(request)
+                        .getFirstOffset())
+                .isZero();
+        assertThat(GrpcClients.newClient(second, DataGrpc.DataBlockingStub.class)
+                        .append(request)
+                        .getFirstOffset())
+                .isEqualTo(1);
     }
 
     @Test

@@ -5,13 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.client.grpc.GrpcClients;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.base.seam.HostPort;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
-import io.daybook.proxy.grpc.DataService;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.proto.AppendRequest;
@@ -241,30 +237,6 @@ class ServicesTest {
         try (LogWriter writer = daybook.openWriter("nowhere")) {
             writer.append("b");
         }
-    }
-
-    @Test
-    void whoWaitsForRecordsIsNotCutOffBefore() {
-        ServiceRequestContext context = ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, "/"));
-        context.setRequestTimeout(Duration.ofMinutes(1));
-        DataService service = new DataService(() -> {
-            throw new StreamException.Unavailable(StreamException.Outcome.NOT_APPLIED, "not yet", null);
-        });
-        StreamObserver<ReadResponse> nobody = new StreamObserver<>() {
-            @Override
-            public void onNext(ReadResponse response) {}
-
-            @Override
-            public void onError(Throwable thrown) {}
-
-            @Override
-            public void onCompleted() {}
-        };
-
-        context.run(
-                () -> service.read(ReadRequest.newBuilder().setWaitMs(300_000).build(), nobody));
-
-        assertThat(context.requestTimeoutMillis()).isGreaterThanOrEqualTo(300_000);
     }
 
     @Test

@@ -10,26 +10,38 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Failures of streams as gRPC has them: a status with a sentence, and a trailer with what programs want to know. */
+/** Converts between a {@link StreamException} and its gRPC form: a status with a message, and a trailer with details. */
 public final class Failures {
     private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
     private static final Metadata.Key<Failure> DETAIL =
             Metadata.Key.of("daybook-failure-bin", ProtoUtils.metadataMarshaller(Failure.getDefaultInstance()));
     private static final int RETRY_MILLIS = 200;
 
+    /**
+     * Clients accept 8 KiB of trailers by default. A message can quote a request of any size, and each of its bytes can
+     * take three when it is percent-encoded.
+     */
+    private static final int MESSAGE_BYTES_MAX = 1_500;
+
     private Failures() {}
 
     // ---- to clients
 
-    /** What a call fails with because of {@code thrown}. */
+    /** Returns the status that reports {@code thrown} to a client. Logs the failure if it is a bug. */
     public static StatusRuntimeException of(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
         if (failure instanceof StatusRuntimeException ready) {
             return ready;
+        }
+        if (failure instanceof RejectedExecutionException) {
+            return of(new StreamException.Unavailable(
+                    Outcome.UNKNOWN, "this proxy is shutting down; retry at another proxy", failure));
         }
         if (!(failure instanceof StreamException known)) {
             LOG.error("a call failed", failure);
@@ -39,15 +51,29 @@ public final class Failures {
         }
         Metadata trailers = new Metadata();
         trailers.put(DETAIL, detail(known));
-        return status(known.code()).withDescription(known.getMessage()).asRuntimeException(trailers);
+        return status(known.code())
+                .withDescription(shorten(String.valueOf(known.getMessage())))
+                .asRuntimeException(trailers);
     }
 
-    /** {@code known}, which says that a stream is not there under the name that was asked for, with the one that it has now. */
+    /** Removes the middle of a long message, because its end usually says what to do. */
+    private static String shorten(String message) {
+        byte[] bytes = message.getBytes(StandardCharsets.UTF_8);
+        if (bytes.length <= MESSAGE_BYTES_MAX) {
+            return message;
+        }
+        int half = MESSAGE_BYTES_MAX / 2;
+        return new String(bytes, 0, half, StandardCharsets.UTF_8) + " ... "
+                + new String(bytes, bytes.length - half, half, StandardCharsets.UTF_8);
+    }
+
+    /** Returns the status of {@code known}, which reports a missing stream, with the name that the stream has now. */
     public static StatusRuntimeException renamed(StreamException known, String name) {
         Metadata trailers = new Metadata();
         trailers.put(DETAIL, detail(known).toBuilder().setRenamed(name).build());
         return status(known.code())
-                .withDescription("the stream has another name now: %s; ask for that".formatted(name))
+                .withDescription(
+                        "the stream has another name now: %s; send the request again with that name".formatted(name))
                 .asRuntimeException(trailers);
     }
 
@@ -70,7 +96,7 @@ public final class Failures {
         return detail.build();
     }
 
-    /** What one request of several is answered because of {@code thrown}, while the call goes on. */
+    /** Returns the failure of one request of a session that continues. */
     public static Failure inPlace(Throwable thrown) {
         StatusRuntimeException status = of(thrown);
         Failure detail = detail(status);
@@ -84,7 +110,7 @@ public final class Failures {
         return owner == null ? "" : owner.address();
     }
 
-    /** What stands in the way, or −1. */
+    /** Returns the offset, fence or sequence that a request conflicts with, or -1. */
     public static long actual(StreamException failure) {
         if (failure instanceof StreamException.ConditionFailed known) {
             return known.actual();
@@ -98,7 +124,7 @@ public final class Failures {
         return failure instanceof StreamException.SequenceGap known ? known.expected() : -1;
     }
 
-    /** The status of the stream protocol for each reason. */
+    /** Returns the gRPC status for a failure code. */
     public static Status status(StreamException.Code code) {
         return switch (code) {
             case NOT_FOUND, DELETED -> Status.NOT_FOUND;
@@ -125,13 +151,13 @@ public final class Failures {
 
     // ---- from servers
 
-    /** The append of which {@code thrown} does not know whether it is stored; null if it says nothing of the kind. */
+    /** Returns the append whose outcome {@code thrown} reports as unknown, or null. */
     public static @Nullable AppendAttempt attempt(Throwable thrown) {
         Failure detail = detail(thrown);
         return detail == null || !detail.hasAttempt() ? null : Messages.attempt(detail.getAttempt());
     }
 
-    /** What the stream is called now that was asked for under another name; an empty word if {@code thrown} says nothing of the kind. */
+    /** Returns the new name of the stream if {@code thrown} reports a rename, and otherwise the empty string. */
     public static String newName(Throwable thrown) {
         Failure detail = detail(thrown);
         return detail == null ? "" : detail.getRenamed();
@@ -142,7 +168,7 @@ public final class Failures {
         return trailers == null ? null : trailers.get(DETAIL);
     }
 
-    /** What {@code thrown} says; Unavailable, with an unknown outcome, if no proxy of ours has answered. */
+    /** Converts the failure of a call. One without a proxy's trailer becomes Unavailable with an unknown outcome. */
     public static StreamException from(Throwable thrown) {
         Throwable cause = Futures.cause(thrown);
         if (cause instanceof StreamException known) {

@@ -20,7 +20,6 @@ import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.proto.ResolveResponse;
 import io.daybook.proxy.proto.Segment;
 import io.daybook.proxy.proto.Stream;
-import io.daybook.proxy.proto.TailResponse;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -35,7 +34,6 @@ import io.daybook.stream.RecordHeader;
 import io.daybook.stream.Records;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
-import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
@@ -49,19 +47,44 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Supplier;
 
-/** Messages and what they mean, both ways. Arrays of records are shared, not copied, where the library allows it. */
+/** Converts between protobuf messages and the values of the stream API. Record content is not copied into messages. */
 public final class Messages {
-    private static final int ENCODED_BYTES_MAX = 8 << 20; // once decompressed, as for a request that is not
+    private static final int ENCODED_BYTES_MAX = 8 << 20; // after decompression; the same limit as for a whole request
 
     private Messages() {}
+
+    /**
+     * Returns the value of an unsigned 64-bit field.
+     *
+     * @throws StreamException.Invalid if the value is 2^63 or more
+     */
+    public static long unsigned(String field, long value) {
+        if (value < 0) {
+            throw new StreamException.Invalid(
+                    "%s must be below 2^63, not %s".formatted(field, Long.toUnsignedString(value)));
+        }
+        return value;
+    }
+
+    /** Builds a value from the fields of a request, and reports an IllegalArgumentException as Invalid. */
+    public static <T> T checked(Supplier<T> value) {
+        try {
+            return value.get();
+        } catch (IllegalArgumentException invalid) {
+            throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
+        }
+    }
 
     // ---- records
 
     public static Record of(LogRecord record) {
+        return builder(record).build();
+    }
+
+    private static Record.Builder builder(LogRecord record) {
         Record.Builder message = Record.newBuilder();
         byte[] value = record.value();
         if (value != null) {
@@ -77,11 +100,11 @@ public final class Messages {
         if (record.txid() != LogRecord.NO_TXID) {
             message.setTxid(record.txid());
         }
-        return message.build();
+        return message;
     }
 
-    private static Record of(ReadRecord record) {
-        return of(record.content()).toBuilder()
+    public static Record of(ReadRecord record) {
+        return builder(record.content())
                 .setOffset(record.offset())
                 .setTimestamp(record.timestamp())
                 .setTxid(record.txid())
@@ -100,7 +123,7 @@ public final class Messages {
                 message.hasValue() ? message.getValue().toByteArray() : null);
     }
 
-    /** The records to append. Fails with Invalid if there are none, or they came encoded and a reader could not read them. */
+    /** Returns the records to append. Throws Invalid if they are encoded and a reader could not decode them. */
     public static List<LogRecord> records(AppendRequest request) {
         if (request.hasEncoded() && request.getRecordsCount() > 0) {
             throw new StreamException.Invalid("a request has either records or encoded ones; send two requests");
@@ -108,13 +131,10 @@ public final class Messages {
         if (request.hasEncoded()) {
             return encoded(request.getEncoded());
         }
-        if (request.getRecordsCount() == 0) {
-            throw new StreamException.Invalid("there is no record in the request; send one or more");
-        }
         List<LogRecord> records = new ArrayList<>(request.getRecordsCount());
         for (Record message : request.getRecordsList()) {
             LogRecord record = content(message);
-            records.add(message.hasTxid() ? record.withTxid(message.getTxid()) : record);
+            records.add(message.hasTxid() ? record.withTxid(unsigned("txid", message.getTxid())) : record);
         }
         return records;
     }
@@ -135,8 +155,8 @@ public final class Messages {
                         message.getChecksum(),
                         message.getCount(),
                         message.getLength(),
-                        txids ? message.getFirstTxid() : LogRecord.NO_TXID,
-                        txids ? message.getLastTxid() : LogRecord.NO_TXID),
+                        txids ? unsigned("first_txid", message.getFirstTxid()) : LogRecord.NO_TXID,
+                        txids ? unsigned("last_txid", message.getLastTxid()) : LogRecord.NO_TXID),
                 ENCODED_BYTES_MAX);
     }
 
@@ -157,24 +177,7 @@ public final class Messages {
         return UnsafeByteOperations.unsafeWrap(bytes);
     }
 
-    public static ReadResponse of(Records records, long next) {
-        ReadResponse.Builder response = ReadResponse.newBuilder().setNext(next).setEnd(records.endOfStream());
-        for (ReadRecord record : records) {
-            response.addRecords(of(record));
-        }
-        for (StoredBatch batch : records.batches()) {
-            response.addBatches(wrap(batch.bytes()));
-        }
-        for (Gap gap : records.gaps()) {
-            response.addGaps(io.daybook.proxy.proto.Gap.newBuilder()
-                    .setFrom(gap.from())
-                    .setTo(gap.to())
-                    .setReason(reason(gap.reason())));
-        }
-        return response.build();
-    }
-
-    /** What came decoded; {@link ReadResponse#getBatchesList} is another matter. */
+    /** Returns the records and gaps of a response, without its stored batches. */
     public static Records records(ReadResponse response) {
         List<ReadRecord> records = new ArrayList<>(response.getRecordsCount());
         for (Record message : response.getRecordsList()) {
@@ -190,6 +193,14 @@ public final class Messages {
 
     // ---- gaps
 
+    public static io.daybook.proxy.proto.Gap of(Gap gap) {
+        return io.daybook.proxy.proto.Gap.newBuilder()
+                .setFrom(gap.from())
+                .setTo(gap.to())
+                .setReason(reason(gap.reason()))
+                .build();
+    }
+
     private static io.daybook.proxy.proto.Gap.Reason reason(Gap.Reason reason) {
         return switch (reason) {
             case TRUNCATED -> io.daybook.proxy.proto.Gap.Reason.TRUNCATED;
@@ -203,8 +214,7 @@ public final class Messages {
             case TRUNCATED -> Gap.Reason.TRUNCATED;
             case LOST -> Gap.Reason.LOST;
             case CORRUPT -> Gap.Reason.CORRUPT;
-            default ->
-                throw new StreamException.Invalid("records are gone for a reason that this version does not know");
+            default -> throw new StreamException.Invalid("the reason for a gap must be TRUNCATED, LOST or CORRUPT");
         };
     }
 
@@ -227,20 +237,21 @@ public final class Messages {
     public static AppendOptions options(AppendRequest request) {
         AppendOptions options = AppendOptions.DEFAULT;
         if (request.hasExpectedOffset()) {
-            options = options.withExpectedOffset(request.getExpectedOffset());
+            options = options.withExpectedOffset(unsigned("expected_offset", request.getExpectedOffset()));
         }
         if (request.hasFence()) {
-            options = options.withFence(request.getFence());
+            options = options.withFence(unsigned("fence", request.getFence()));
         }
         if (request.hasProducer()) {
             Producer producer = request.getProducer();
             long who = producer.hasNumber() ? producer.getNumber() : ProducerSequence.idOf(producer.getName());
-            options = options.withProducer(new ProducerSequence(who, producer.getEpoch(), producer.getSequence()));
+            options = options.withProducer(
+                    checked(() -> new ProducerSequence(who, producer.getEpoch(), producer.getSequence())));
         }
         return options;
     }
 
-    /** A request for whatever stream. */
+    /** Returns an append request that does not name its stream yet. */
     public static AppendRequest.Builder append(List<LogRecord> records, AppendOptions options) {
         AppendRequest.Builder request = of(options);
         if (records instanceof EncodedRecords encoded) {
@@ -251,7 +262,7 @@ public final class Messages {
         return request;
     }
 
-    /** A request without records. */
+    /** Returns an append request without records. */
     public static AppendRequest.Builder of(AppendOptions options) {
         AppendRequest.Builder request = AppendRequest.newBuilder();
         if (options.expectedOffset() != AppendOptions.ANY_OFFSET) {
@@ -285,10 +296,6 @@ public final class Messages {
                 .build();
     }
 
-    public static TailResponse tail(long offset) {
-        return TailResponse.newBuilder().setTail(offset).build();
-    }
-
     public static AppendResult result(AppendResponse response) {
         return new AppendResult(
                 response.getForgotten() ? -1 : response.getFirstOffset(),
@@ -297,32 +304,25 @@ public final class Messages {
                 response.getDuplicate());
     }
 
-    /** Converts the optional field {@code name_version} of a request. */
-    public static OptionalLong nameVersion(boolean present, long version) {
-        return present ? OptionalLong.of(version) : OptionalLong.empty();
-    }
-
     // ---- positions
 
     public static StartPosition start(Position position) {
         return switch (position.getAtCase()) {
-            case OFFSET -> StartPosition.offset(position.getOffset());
-            case LAST -> StartPosition.last(position.getLast());
-            case TIME -> StartPosition.time(Instant.ofEpochMilli(position.getTime()));
-            case TXID -> StartPosition.txid(position.getTxid());
+            case OFFSET -> StartPosition.offset(unsigned("offset", position.getOffset()));
+            case LAST -> StartPosition.last(unsigned("last", position.getLast()));
+            case TIME -> StartPosition.time(Instant.ofEpochMilli(unsigned("time", position.getTime())));
+            case TXID -> StartPosition.txid(unsigned("txid", position.getTxid()));
             case CURSOR -> StartPosition.cursor(position.getCursor());
-            case TOKEN -> StartPosition.token(token(position.getToken()));
+            case TOKEN -> StartPosition.token(checked(() -> PositionToken.parse(position.getToken())));
             case PLACE, AT_NOT_SET ->
-                position.getPlace() == Position.Place.TAIL ? StartPosition.tail() : StartPosition.head();
+                switch (position.getPlace()) {
+                    case HEAD -> StartPosition.head();
+                    case TAIL -> StartPosition.tail();
+                    case UNRECOGNIZED ->
+                        throw new StreamException.Invalid(
+                                "place must be HEAD or TAIL, not %d".formatted(position.getPlaceValue()));
+                };
         };
-    }
-
-    private static PositionToken token(String word) {
-        try {
-            return PositionToken.parse(word);
-        } catch (IllegalArgumentException malformed) {
-            throw new StreamException.Invalid(String.valueOf(malformed.getMessage()));
-        }
     }
 
     public static ResolveResponse of(PositionToken place) {
@@ -330,12 +330,6 @@ public final class Messages {
                 .setOffset(place.offset())
                 .setToken(place.toString())
                 .build();
-    }
-
-    /** Where an append is, or that it is nowhere. */
-    public static ResolveResponse of(AppendAttempt attempt, Optional<AppendResult> stored) {
-        return stored.map(result -> of(new PositionToken(attempt.stream(), result.firstOffset(), 0, 0)))
-                .orElse(ResolveResponse.newBuilder().setMissing(true).build());
     }
 
     public static Attempt of(AppendAttempt attempt) {
@@ -347,10 +341,10 @@ public final class Messages {
                 .build();
     }
 
-    /** Fails with Invalid if no stream has such an id. */
+    /** Converts an attempt. Throws Invalid if it has no stream id. */
     public static AppendAttempt attempt(Attempt message) {
         if (message.getStream() == 0) {
-            throw new StreamException.Invalid("an append is resolved by what its failure said, with the stream's id");
+            throw new StreamException.Invalid("the attempt has no stream id; send Failure.attempt unchanged");
         }
         return new AppendAttempt(
                 new StreamId(message.getStream()), message.getEpoch(), message.getFirstOffset(), message.getCount());
@@ -441,7 +435,7 @@ public final class Messages {
                 .build();
     }
 
-    /** Fails with Invalid if no stream can be kept so. */
+    /** Converts a complete configuration. Throws Invalid if it is not valid. */
     public static StreamConfig config(Config config) {
         try {
             return new StreamConfig(

@@ -1,11 +1,5 @@
 package io.daybook.proxy.grpc;
 
-import io.daybook.namespace.Namespace;
-import io.daybook.proxy.owned.OwnedStreams;
-import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.proxy.owned.Serving;
-import io.daybook.proxy.owned.StreamRequests;
-import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
@@ -23,208 +17,144 @@ import io.daybook.proxy.proto.TailResponse;
 import io.daybook.proxy.proto.TruncateRequest;
 import io.daybook.proxy.proto.WatchRequest;
 import io.daybook.proxy.proto.WatchResponse;
-import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.wire.Messages;
-import io.daybook.stream.LogStream;
-import io.daybook.stream.StreamConfig;
-import io.daybook.stream.StreamException;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
-/** Streams by their names. Safe from any thread. */
-public final class AdminService extends AdminGrpc.AdminImplBase {
-    private static final int NAMES_MAX = 1_000;
+/** Translates the service {@code Admin}. */
+final class AdminService extends AdminGrpc.AdminImplBase {
 
-    private final Supplier<Serving> serving;
-    private final ProxyCalls proxies;
-
-    public AdminService(Supplier<Serving> serving) {
-        this(serving, new ProxyCalls());
-    }
-
-    /** @param proxies to hand on what only owners can do */
-    public AdminService(Supplier<Serving> serving, ProxyCalls proxies) {
-        this.serving = serving;
-        this.proxies = proxies;
+    @Override
+    public void create(CreateRequest request, StreamObserver<Stream> client) {
+        OptionalLong version = Requests.optional(request.hasNameVersion(), request.getNameVersion());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.streams()
+                        .create(caller, request.getStream(), Requests.settings(request.getConfig()), version),
+                Messages::of);
     }
 
     @Override
-    public void create(CreateRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(caller, () -> {
-            Namespace namespace = serving.get().namespace();
-            CompletableFuture<StreamConfig> config = request.hasConfig()
-                    ? CompletableFuture.completedFuture(Messages.config(request.getConfig()))
-                    : namespace.defaults();
-            OptionalLong version = Messages.nameVersion(request.hasNameVersion(), request.getNameVersion());
-            return config.thenCompose(chosen -> namespace.createAtVersion(request.getStream(), chosen, version))
-                    .thenCompose(LogStream::describe)
-                    .thenApply(Messages::of);
-        });
-    }
-
-    @Override
-    public void configure(ConfigureRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(
-                caller,
-                serving,
-                request.getId(),
-                () -> streams()
+    public void configure(ConfigureRequest request, StreamObserver<Stream> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        OptionalLong version = Requests.optional(request.hasNameVersion(), request.getNameVersion());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.streams()
                         .configure(
-                                request.getStream(),
-                                request.getId(),
-                                Messages.config(request.getBefore()),
-                                Messages.config(request.getAfter()),
-                                Messages.nameVersion(request.hasNameVersion(), request.getNameVersion()))
-                        .thenApply(Messages::of));
+                                caller,
+                                stream,
+                                Requests.settings(request.getBefore()),
+                                Requests.settings(request.getAfter()),
+                                version),
+                Messages::of);
     }
 
     @Override
-    public void describe(StreamRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(
-                caller,
-                serving,
-                request.getId(),
-                () -> streams()
-                        .open(request.getStream(), request.getId())
-                        .thenCompose(stream -> request.getIdOnly()
-                                ? CompletableFuture.completedFuture(Stream.newBuilder()
-                                        .setName(stream.name())
-                                        .setId(stream.id().value())
-                                        .build())
-                                : stream.describe().thenApply(Messages::of)));
-    }
-
-    @Override
-    public void list(ListRequest request, StreamObserver<ListResponse> caller) {
-        Answers.unary(caller, () -> {
-            int limit = request.getLimit() == 0 ? NAMES_MAX : request.getLimit();
-            if (limit < 0 || limit > NAMES_MAX) {
-                throw new StreamException.Invalid("limit is 1 to %d".formatted(NAMES_MAX));
-            }
-            return serving.get()
-                    .namespace()
-                    .list(request.getPrefix(), request.getAfter(), limit)
-                    .thenApply(names ->
-                            ListResponse.newBuilder().addAllStreams(names).build());
-        });
-    }
-
-    @Override
-    public void watch(WatchRequest request, StreamObserver<WatchResponse> caller) {
-        try {
-            NamesWatch.begin(serving.get().namespace(), (ServerCallStreamObserver<WatchResponse>) caller);
-        } catch (RuntimeException refused) {
-            caller.onError(Failures.of(refused));
+    public void describe(StreamRequest request, StreamObserver<Stream> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        if (request.getIdOnly()) {
+            CallResults.unary(
+                    client,
+                    (service, caller) -> service.streams().identify(caller, stream),
+                    id -> Stream.newBuilder()
+                            .setName(stream.name())
+                            .setId(id.value())
+                            .build());
+            return;
         }
+        CallResults.unary(client, (service, caller) -> service.streams().describe(caller, stream), Messages::of);
     }
 
     @Override
-    public void rename(RenameRequest request, StreamObserver<RenameResponse> caller) {
-        Answers.unary(
-                caller,
-                () -> streams()
-                        .rename(
-                                request.getStream(),
-                                request.getId(),
-                                request.getName(),
-                                Messages.nameVersion(request.hasNameVersion(), request.getNameVersion()))
-                        .thenApply(done -> RenameResponse.getDefaultInstance()));
+    public void list(ListRequest request, StreamObserver<ListResponse> client) {
+        long limit = Requests.limit(request.getLimit(), ServiceLimits.NAMES_MAX);
+        CallResults.unary(
+                client,
+                (service, caller) -> service.streams().list(caller, request.getPrefix(), request.getAfter(), limit),
+                page -> ListResponse.newBuilder()
+                        .addAllStreams(page.names())
+                        .setNext(page.next().orElse(""))
+                        .build());
     }
 
     @Override
-    public void delete(StreamRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(
-                caller,
-                () -> streams().delete(request.getStream(), request.getId()).thenApply(Messages::of));
+    public void watch(WatchRequest request, StreamObserver<WatchResponse> client) {
+        NamesWatch.start(client);
     }
 
     @Override
-    public void truncate(TruncateRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(
-                caller,
-                serving,
-                request.getId(),
-                () -> streams()
+    public void rename(RenameRequest request, StreamObserver<RenameResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        OptionalLong version = Requests.optional(request.hasNameVersion(), request.getNameVersion());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.streams().rename(caller, stream, request.getName(), version),
+                done -> RenameResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void delete(StreamRequest request, StreamObserver<Stream> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(client, (service, caller) -> service.streams().delete(caller, stream), Messages::of);
+    }
+
+    @Override
+    public void truncate(TruncateRequest request, StreamObserver<Stream> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        OptionalLong clientTime = Requests.optional(request.hasClientTimeMs(), request.getClientTimeMs());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.streams()
                         .truncate(
-                                request.getStream(),
-                                request.getId(),
+                                caller,
+                                stream,
                                 Messages.start(request.getBefore()),
                                 request.getFixedPositionOnly(),
-                                request.hasClientTimeMs()
-                                        ? OptionalLong.of(request.getClientTimeMs())
-                                        : OptionalLong.empty())
-                        .thenApply(Messages::of));
+                                clientTime),
+                Messages::of);
     }
 
     @Override
-    public void fence(FenceRequest request, StreamObserver<TailResponse> caller) {
-        Answers.unary(caller, serving, request.getId(), () -> {
-            OwnedStreams owned = serving.get().owned();
-            return ByOwner.ask(
-                    owned,
-                    new Target(request.getStream(), request.getId(), ""),
-                    0,
-                    request.getHops(),
-                    target -> owned.fence(target, request.getFence()).thenApply(Messages::tail),
-                    (owner, id) -> proxies.fence(
-                            owner,
-                            request.toBuilder()
-                                    .setId(id)
-                                    .setHops(request.getHops() + 1)
-                                    .build()));
-        });
+    public void fence(FenceRequest request, StreamObserver<TailResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(
+                client,
+                (service, caller) ->
+                        service.writes().fence(caller.forwarded(request.getHops(), ""), stream, request.getFence()),
+                tail -> TailResponse.newBuilder().setTail(tail).build());
     }
 
     @Override
-    public void seal(StreamRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(caller, serving, request.getId(), () -> {
-            OwnedStreams owned = serving.get().owned();
-            return ByOwner.ask(
-                    owned,
-                    new Target(request.getStream(), request.getId(), ""),
-                    0,
-                    request.getHops(),
-                    target -> owned.sealAndDescribe(target).thenApply(Messages::of),
-                    (owner, id) -> proxies.seal(
-                            owner,
-                            request.toBuilder()
-                                    .setId(id)
-                                    .setHops(request.getHops() + 1)
-                                    .build()));
-        });
+    public void seal(StreamRequest request, StreamObserver<Stream> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.writes().seal(caller.forwarded(request.getHops(), ""), stream),
+                Messages::of);
     }
 
     @Override
-    public void forceClose(ForceCloseRequest request, StreamObserver<Stream> caller) {
-        Answers.unary(
-                caller,
-                serving,
-                request.getId(),
-                () -> streams()
-                        .open(request.getStream(), request.getId())
-                        .thenCompose(stream -> stream.forceClose(request.getSegment()))
-                        .thenApply(Messages::of));
+    public void forceClose(ForceCloseRequest request, StreamObserver<Stream> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.streams().forceClose(caller, stream, request.getSegment()),
+                Messages::of);
     }
 
     @Override
-    public void defaults(DefaultsRequest request, StreamObserver<Config> caller) {
-        Answers.unary(caller, () -> serving.get().namespace().defaults().thenApply(Messages::of));
+    public void defaults(DefaultsRequest request, StreamObserver<Config> client) {
+        CallResults.unary(client, (service, caller) -> service.streams().defaults(caller), Messages::of);
     }
 
     @Override
-    public void setDefaults(Config next, StreamObserver<Config> caller) {
-        Answers.unary(
-                caller,
-                () -> serving.get()
-                        .namespace()
-                        .setDefaults(Messages.config(next))
-                        .thenApply(done -> next));
-    }
-
-    private StreamRequests streams() {
-        return serving.get().streams();
+    public void setDefaults(Config request, StreamObserver<Config> client) {
+        CallResults.unary(
+                client,
+                (service, caller) -> service.streams().setDefaults(caller, Requests.settings(request)),
+                Messages::of);
     }
 }

@@ -1,42 +1,44 @@
 package io.daybook.proxy.grpc;
 
-import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.namespace.Namespace;
 import io.daybook.proxy.proto.WatchResponse;
-import io.daybook.proxy.wire.Failures;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.netty.channel.EventLoop;
+import io.grpc.stub.StreamObserver;
 
-/** Tells one caller when streams have come, gone or got other names; changes that come faster than he listens share an answer. Belongs to the thread of his connection. */
+/**
+ * One call of {@code Admin.Watch}. Changes that occur faster than the client reads share one response. Belongs to the
+ * event loop of the call.
+ */
 final class NamesWatch {
-    private final ServerCallStreamObserver<WatchResponse> caller;
-    private final EventLoop loop = ServiceRequestContext.current().eventLoop();
-    private boolean news = true; // the first answer says that changes are seen from now on
+    private final OpenCall<?, ?> call = OpenCall.current();
+    private final ServerCallStreamObserver<WatchResponse> client;
+    private boolean changed;
 
-    private NamesWatch(ServerCallStreamObserver<WatchResponse> caller) {
-        this.caller = caller;
+    private NamesWatch(StreamObserver<WatchResponse> client) {
+        this.client = (ServerCallStreamObserver<WatchResponse>) client;
     }
 
-    static void begin(Namespace namespace, ServerCallStreamObserver<WatchResponse> caller) {
-        NamesWatch watch = new NamesWatch(caller);
-        AutoCloseable changes = namespace.watch(() -> watch.loop.execute(() -> {
-            watch.news = true;
-            watch.tell();
-        }));
-        caller.setOnReadyHandler(watch::tell);
-        caller.setOnCancelHandler(() -> {
-            try {
-                changes.close();
-            } catch (Exception impossible) { // it only stops listening
-                throw Failures.of(impossible);
-            }
-        });
+    static void start(StreamObserver<WatchResponse> client) {
+        NamesWatch watch = new NamesWatch(client);
+        OpenCall<?, ?> call = watch.call;
+        watch.client.setOnReadyHandler(watch::send);
+        CallResults.start(
+                        call,
+                        (service, caller) -> service.streams()
+                                .watch(caller, () -> call.loop().execute(watch::onChange)))
+                .whenComplete((never, failure) -> call.fail(failure));
+        // The first response tells the client that changes are reported from now on.
+        watch.onChange();
     }
 
-    private void tell() {
-        if (news && caller.isReady()) {
-            news = false;
-            caller.onNext(WatchResponse.getDefaultInstance());
+    private void onChange() {
+        changed = true;
+        send();
+    }
+
+    private void send() {
+        if (changed && !call.hasEnded() && client.isReady()) {
+            changed = false;
+            client.onNext(WatchResponse.getDefaultInstance());
         }
     }
 }

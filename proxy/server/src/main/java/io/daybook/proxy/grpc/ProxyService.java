@@ -1,7 +1,6 @@
 package io.daybook.proxy.grpc;
 
-import io.daybook.proxy.owned.OwnedStreams;
-import io.daybook.proxy.owned.Serving;
+import com.google.protobuf.CodedOutputStream;
 import io.daybook.proxy.proto.DrainRequest;
 import io.daybook.proxy.proto.GiveRequest;
 import io.daybook.proxy.proto.ListProxiesRequest;
@@ -12,69 +11,73 @@ import io.daybook.proxy.proto.Proxy;
 import io.daybook.proxy.proto.ProxyList;
 import io.daybook.proxy.proto.TakeRequest;
 import io.daybook.proxy.wire.Messages;
-import io.daybook.proxy.wire.ProxyState;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
-/** What proxies ask each other, and those who run them. Safe from any thread. */
-public final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
-    private final Supplier<Serving> serving;
+/** Translates the service {@code Proxies}. */
+final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
 
-    public ProxyService(Supplier<Serving> serving) {
-        this.serving = serving;
+    @Override
+    public void list(ListProxiesRequest request, StreamObserver<ProxyList> client) {
+        CallResults.unary(
+                client,
+                (service, caller) -> request.getAlone()
+                        ? service.proxies().state(caller).thenApply(List::of)
+                        : service.proxies().list(caller),
+                states -> ProxyList.newBuilder()
+                        .addAllProxies(states.stream().map(Messages::of).toList())
+                        .build());
     }
 
     @Override
-    public void list(ListProxiesRequest request, StreamObserver<ProxyList> caller) {
-        Answers.unary(caller, () -> {
-            OwnedStreams owned = serving.get().owned();
-            CompletableFuture<List<ProxyState>> states =
-                    request.getAlone() ? owned.state().thenApply(List::of) : owned.states();
-            return states.thenApply(all -> ProxyList.newBuilder()
-                    .addAllProxies(all.stream().map(Messages::of).toList())
-                    .build());
-        });
+    public void owned(OwnedRequest request, StreamObserver<OwnedList> client) {
+        CallResults.unary(
+                client,
+                (service, caller) -> service.proxies().ownedStreams(caller),
+                names -> page(names, request.getAfter()));
+    }
+
+    /** Returns as many of the sorted {@code names} after {@code after} as fit into a response. */
+    static OwnedList page(List<String> names, String after) {
+        OwnedList.Builder page = OwnedList.newBuilder();
+        ResponseSize size = new ResponseSize();
+        for (String name : names) {
+            if (name.compareTo(after) > 0) {
+                if (!size.tryAdd(CodedOutputStream.computeStringSizeNoTag(name))) {
+                    return page.setNext(page.getStreams(page.getStreamsCount() - 1))
+                            .build();
+                }
+                page.addStreams(name);
+            }
+        }
+        return page.build();
     }
 
     @Override
-    public void owned(OwnedRequest request, StreamObserver<OwnedList> caller) {
-        Answers.unary(
-                caller,
-                () -> serving.get()
-                        .owned()
-                        .names()
-                        .thenApply(names ->
-                                OwnedList.newBuilder().addAllStreams(names).build()));
+    public void drain(DrainRequest request, StreamObserver<Proxy> client) {
+        CallResults.unary(
+                client,
+                (service, caller) -> request.getEnd()
+                        ? service.proxies().resume(caller)
+                        : service.proxies().drain(caller),
+                Messages::of);
     }
 
     @Override
-    public void drain(DrainRequest request, StreamObserver<Proxy> caller) {
-        Answers.unary(caller, () -> {
-            OwnedStreams owned = serving.get().owned();
-            return state(owned, request.getEnd() ? owned.resume() : owned.drain());
-        });
+    public void take(TakeRequest request, StreamObserver<Proxy> client) {
+        CallResults.unary(
+                client,
+                (service, caller) -> request.getFetch()
+                        ? service.proxies().fetch(caller, request.getStream())
+                        : service.proxies().take(caller, request.getStream(), request.getHanded()),
+                Messages::of);
     }
 
     @Override
-    public void take(TakeRequest request, StreamObserver<Proxy> caller) {
-        Answers.unary(caller, () -> {
-            OwnedStreams owned = serving.get().owned();
-            String stream = request.getStream();
-            return state(owned, request.getFetch() ? owned.fetch(stream) : owned.take(stream, request.getHanded()));
-        });
-    }
-
-    @Override
-    public void give(GiveRequest request, StreamObserver<Proxy> caller) {
-        Answers.unary(caller, () -> {
-            OwnedStreams owned = serving.get().owned();
-            return state(owned, owned.give(request.getStream(), request.getTo()));
-        });
-    }
-
-    private static CompletableFuture<Proxy> state(OwnedStreams owned, CompletableFuture<Void> step) {
-        return step.thenCompose(done -> owned.state()).thenApply(Messages::of);
+    public void give(GiveRequest request, StreamObserver<Proxy> client) {
+        CallResults.unary(
+                client,
+                (service, caller) -> service.proxies().give(caller, request.getStream(), request.getTo()),
+                Messages::of);
     }
 }

@@ -1,98 +1,72 @@
 package io.daybook.proxy.grpc;
 
-import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
-import io.daybook.proxy.wire.Failures;
-import io.daybook.proxy.wire.Messages;
-import io.daybook.stream.Records;
-import io.daybook.stream.StreamReader;
+import io.daybook.proxy.service.LiveReader;
+import io.daybook.proxy.service.Page;
+import io.daybook.proxy.service.StreamRef;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.netty.channel.EventLoop;
-import java.time.Duration;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sends one caller what its reader reads, as fast as the caller takes it. Belongs to the thread of its connection, except {@link #begin}. */
+/** One call of {@code Data.ReadSession}: reads only as fast as the client. Belongs to the event loop of the call. */
 final class ReadSession {
-    private static final int BYTES_MAX = 256 << 10;
-    private static final Duration HEARTBEAT = Duration.ofSeconds(5);
+    private final OpenCall<?, ?> call = OpenCall.current();
+    private final ServerCallStreamObserver<ReadResponse> client;
+    private final ResponseMemory memory = ReadResponses.memory(call);
+    private @Nullable LiveReader reader;
 
-    private final ServerCallStreamObserver<ReadResponse> caller;
-    private final int recordsMax;
-    private final EventLoop loop = ServiceRequestContext.current().eventLoop();
-    private @Nullable StreamReader reader;
-    private long until; // offset in front of which it ends
-    private boolean reading;
-    private boolean over;
+    /** The rest of the page that is being sent; null while the next page is being read. */
+    private @Nullable ReadResponses unsent;
 
-    ReadSession(ServerCallStreamObserver<ReadResponse> caller, int recordsMax) {
-        this.caller = caller;
-        this.recordsMax = recordsMax;
-        caller.setOnReadyHandler(this::next);
-        caller.setOnCancelHandler(this::end);
+    private ReadSession(StreamObserver<ReadResponse> client) {
+        this.client = (ServerCallStreamObserver<ReadResponse>) client;
     }
 
-    /** @param end offset in front of which the session ends */
-    void begin(StreamReader opened, long end) {
-        loop.execute(() -> {
-            reader = opened;
-            until = end;
-            if (over) {
-                opened.close();
+    static void start(ReadRequest request, StreamObserver<ReadResponse> client) {
+        ReadSession session = new ReadSession(client);
+        session.client.setOnReadyHandler(session::proceed);
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        session.whenDone(
+                CallResults.start(
+                        session.call,
+                        (service, caller) ->
+                                service.reads().follow(caller, stream, Requests.follow(request), session.memory)),
+                session::onOpened);
+    }
+
+    private void onOpened(LiveReader opened) {
+        call.onEnd(opened::close);
+        reader = opened;
+        onPage(opened.position());
+    }
+
+    private void onPage(Page page) {
+        unsent = new ReadResponses(page);
+        proceed();
+    }
+
+    private void proceed() {
+        while (reader != null && unsent != null && !call.hasEnded() && client.isReady()) {
+            if (unsent.hasNext()) {
+                client.onNext(unsent.next());
+            } else if (reader.isFinished()) {
+                client.onCompleted();
             } else {
-                caller.onNext(response(Records.NONE, opened, opened.offset()));
-                next();
+                unsent = null;
+                whenDone(reader.next(), this::onPage);
+            }
+        }
+    }
+
+    private <T> void whenDone(CompletableFuture<T> future, Consumer<T> action) {
+        future.thenAcceptAsync(action, call.loop()).whenComplete((done, failure) -> {
+            if (failure != null) {
+                call.fail(failure);
             }
         });
-    }
-
-    private void next() {
-        StreamReader from = reader;
-        if (from == null || reading || over || !caller.isReady()) {
-            return;
-        }
-        long left = until - from.offset();
-        if (left <= 0) {
-            end();
-            caller.onCompleted();
-            return;
-        }
-        reading = true;
-        from.next((int) Math.min(recordsMax, left), BYTES_MAX, HEARTBEAT).whenComplete((records, failure) -> {
-            long offset = from.offset();
-            loop.execute(() -> deliver(records, failure, from, offset));
-        });
-    }
-
-    private static ReadResponse response(Records records, StreamReader from, long offset) {
-        return Messages.of(records, offset).toBuilder()
-                .setTail(SharedTails.tail(from))
-                .build();
-    }
-
-    private void deliver(@Nullable Records records, @Nullable Throwable failure, StreamReader from, long offset) {
-        reading = false;
-        if (over) {
-            return;
-        }
-        if (records == null) {
-            end();
-            caller.onError(Failures.of(failure == null ? new IllegalStateException("no answer") : failure));
-            return;
-        }
-        caller.onNext(response(records, from, offset));
-        if (records.endOfStream()) {
-            end();
-            caller.onCompleted();
-        } else {
-            next();
-        }
-    }
-
-    private void end() {
-        over = true;
-        if (reader != null) {
-            reader.close();
-        }
     }
 }

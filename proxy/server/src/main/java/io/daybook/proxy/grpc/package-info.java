@@ -1,4 +1,7 @@
-/** The services of {@code daybook.proto}: {@link io.daybook.proxy.grpc.DataService} for records, {@link io.daybook.proxy.grpc.AdminService} for streams. */
+/**
+ * The gRPC adapter: translates the services of {@code daybook.proto} to {@link io.daybook.proxy.service.StreamService}.
+ * {@link io.daybook.proxy.grpc.GrpcApi} adds them to a server.
+ */
 @NullMarked
 package io.daybook.proxy.grpc;
 

@@ -120,7 +120,7 @@ public final class HttpApi implements HttpService {
         RequestHeaders headers = request.headers();
         Query query = Query.parse(context.rawPath(), route);
         String stream = target.stream();
-        caller.authorize(route.operation(), stream == null ? query.get(Parameter.PREFIX, "") : stream);
+        caller.authorize(route.action(), stream == null ? query.get(Parameter.PREFIX, "") : stream);
         RequestBody body = RequestBody.of(route, headers);
         String responseType = route.responseTypes().isEmpty()
                 ? ""

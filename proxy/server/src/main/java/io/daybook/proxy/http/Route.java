@@ -27,7 +27,7 @@ import static io.daybook.proxy.http.Parameter.TICKET;
 import static io.daybook.proxy.http.Parameter.TXID;
 import static io.daybook.proxy.http.Parameter.WAIT;
 
-import io.daybook.proxy.service.Operation;
+import io.daybook.proxy.service.Action;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -41,41 +41,34 @@ import java.util.stream.Collectors;
  */
 @SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
 public enum Route {
-    LIST_STREAMS(
-            "GET", "/v1/streams", "streams", Operation.LIST, List.of(PREFIX, AFTER, LIMIT), List.of(), List.of(JSON)),
-    CREATE_STREAM("PUT", "/v1/streams/{stream}", "stream", Operation.CREATE, List.of(), List.of(JSON), List.of(JSON)),
-    DESCRIBE_STREAM("GET", "/v1/streams/{stream}", "stream", Operation.DESCRIBE, List.of(ID), List.of(), List.of(JSON)),
+    LIST_STREAMS("GET", "/v1/streams", "streams", Action.LIST, List.of(PREFIX, AFTER, LIMIT), List.of(), List.of(JSON)),
+    CREATE_STREAM("PUT", "/v1/streams/{stream}", "stream", Action.CREATE, List.of(), List.of(JSON), List.of(JSON)),
+    DESCRIBE_STREAM("GET", "/v1/streams/{stream}", "stream", Action.DESCRIBE, List.of(ID), List.of(), List.of(JSON)),
     UPDATE_STREAM(
             "PATCH",
             "/v1/streams/{stream}",
             "stream",
-            Operation.CONFIGURE,
+            Action.CONFIGURE,
             List.of(ID),
             List.of(JSON, MERGE_PATCH),
             List.of(JSON)),
-    DELETE_STREAM("DELETE", "/v1/streams/{stream}", "stream", Operation.DELETE, List.of(ID), List.of(), List.of()),
+    DELETE_STREAM("DELETE", "/v1/streams/{stream}", "stream", Action.DELETE, List.of(ID), List.of(), List.of()),
     TRUNCATE_STREAM(
             "POST",
             "/v1/streams/{stream}:truncate",
             "truncate",
-            Operation.TRUNCATE,
+            Action.TRUNCATE,
             List.of(ID),
             List.of(JSON),
             List.of(JSON)),
-    SEAL_STREAM("POST", "/v1/streams/{stream}:seal", "seal", Operation.SEAL, List.of(ID), List.of(), List.of(JSON)),
+    SEAL_STREAM("POST", "/v1/streams/{stream}:seal", "seal", Action.SEAL, List.of(ID), List.of(), List.of(JSON)),
     RENAME_STREAM(
-            "POST",
-            "/v1/streams/{stream}:rename",
-            "rename",
-            Operation.RENAME,
-            List.of(ID),
-            List.of(JSON),
-            List.of(JSON)),
+            "POST", "/v1/streams/{stream}:rename", "rename", Action.RENAME, List.of(ID), List.of(JSON), List.of(JSON)),
     APPEND_RECORDS(
             "POST",
             "/v1/streams/{stream}/records",
             "records",
-            Operation.APPEND,
+            Action.APPEND,
             List.of(ID, EXPECTED_OFFSET, FENCE, PRODUCER, EPOCH, SEQUENCE, KEY, TXID),
             List.of(JSON, NDJSON, TEXT, BINARY),
             List.of(JSON)),
@@ -83,7 +76,7 @@ public enum Route {
             "GET",
             "/v1/streams/{stream}/records",
             "records",
-            Operation.READ,
+            Action.READ,
             List.of(ID, FROM, SINCE, LAST, CURSOR, FROM_TXID, LIMIT, WAIT, MIN_OFFSET, LAST_EVENT_ID, TICKET),
             List.of(),
             List.of(JSON, NDJSON, TEXT, EVENTS)),
@@ -91,17 +84,17 @@ public enum Route {
             "GET",
             "/v1/streams/{stream}/records/{offset}",
             "record",
-            Operation.READ,
+            Action.READ,
             List.of(ID),
             List.of(),
             List.of(JSON, BINARY)),
     LIST_CURSORS(
-            "GET", "/v1/streams/{stream}/cursors", "cursors", Operation.CURSOR, List.of(ID), List.of(), List.of(JSON)),
+            "GET", "/v1/streams/{stream}/cursors", "cursors", Action.CURSOR, List.of(ID), List.of(), List.of(JSON)),
     DESCRIBE_CURSOR(
             "GET",
             "/v1/streams/{stream}/cursors/{cursor}",
             "cursor",
-            Operation.CURSOR,
+            Action.CURSOR,
             List.of(ID),
             List.of(),
             List.of(JSON)),
@@ -109,7 +102,7 @@ public enum Route {
             "PUT",
             "/v1/streams/{stream}/cursors/{cursor}",
             "cursor",
-            Operation.CURSOR,
+            Action.CURSOR,
             List.of(ID),
             List.of(JSON),
             List.of(JSON)),
@@ -117,7 +110,7 @@ public enum Route {
             "DELETE",
             "/v1/streams/{stream}/cursors/{cursor}",
             "cursor",
-            Operation.CURSOR,
+            Action.CURSOR,
             List.of(ID),
             List.of(),
             List.of());
@@ -128,7 +121,7 @@ public enum Route {
     private final String method;
     private final String template;
     private final String label;
-    private final Operation operation;
+    private final Action action;
     private final List<Parameter> parameters;
     private final List<String> requestTypes;
     private final List<String> responseTypes;
@@ -137,14 +130,14 @@ public enum Route {
             String method,
             String template,
             String metricName,
-            Operation operation,
+            Action action,
             List<Parameter> parameters,
             List<String> requestTypes,
             List<String> responseTypes) {
         this.method = method;
         this.template = template;
         this.label = method + " " + metricName;
-        this.operation = operation;
+        this.action = action;
         this.parameters = parameters;
         this.requestTypes = requestTypes;
         this.responseTypes = responseTypes;
@@ -170,8 +163,8 @@ public enum Route {
     }
 
     /** Returns the operation whose permissions the caller needs. */
-    public Operation operation() {
-        return operation;
+    public Action action() {
+        return action;
     }
 
     public List<Parameter> parameters() {

@@ -35,7 +35,7 @@ import io.daybook.proxy.proto.TakeRequest;
 import io.daybook.proxy.service.Forwarder;
 import io.daybook.proxy.service.Forwarder.Route;
 import io.daybook.proxy.service.ServiceLimits;
-import io.daybook.proxy.service.StreamTail;
+import io.daybook.proxy.service.TailInfo;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.proxy.wire.ProxyLinks;
@@ -191,14 +191,14 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     }
 
     @Override
-    public CompletableFuture<StreamTail> tail(Route route) {
+    public CompletableFuture<TailInfo> tail(Route route) {
         TailRequest request = TailRequest.newBuilder()
                 .setStream(route.name())
                 .setId(route.id().value())
                 .setHops(route.hops())
                 .build();
         return this.<TailResponse>forward(route, (peer, response) -> data(peer).tail(request, response))
-                .thenApply(end -> new StreamTail(
+                .thenApply(end -> new TailInfo(
                         end.getTail(),
                         end.getSealed() ? OptionalLong.of(end.getHead()) : OptionalLong.empty(),
                         end.getSealed()));
@@ -286,52 +286,6 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
         @Override
         public void close() {}
-    }
-
-    /** Hands on an append to the proxy that owns its stream. Fails with Unavailable, nothing having been stored, if that one cannot be reached or has the stream no more. */
-    public CompletableFuture<AppendResponse> append(String address, AppendRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).append(request, answer));
-    }
-
-    /** What only the owner of a stream can tell: its tail. Fails as {@link #append} does. */
-    public CompletableFuture<TailResponse> tail(String address, TailRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).tail(request, answer));
-    }
-
-    /** As {@link #tail}, the last number of a producer. */
-    public CompletableFuture<LastSequenceResponse> lastSequence(String address, LastSequenceRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).lastSequence(request, answer));
-    }
-
-    /** What became of an append. Fails as {@link #append} does. */
-    public CompletableFuture<ResolveResponse> resolve(String address, ResolveRequest request) {
-        return owner(
-                address,
-                (peer, answer) -> peer.data().withDeadlineAfter(FORWARD_TIMEOUT).resolve(request, answer));
-    }
-
-    /** Has the owner raise the fence of its stream. Fails as {@link #append} does. */
-    public CompletableFuture<TailResponse> fence(String address, FenceRequest request) {
-        return owner(address, (peer, answer) -> admin(peer).fence(request, answer));
-    }
-
-    /** Has the owner end its stream for good. Fails as {@link #append} does. */
-    public CompletableFuture<Stream> seal(String address, StreamRequest request) {
-        return owner(address, (peer, answer) -> admin(peer).seal(request, answer));
-    }
-
-    private <T> CompletableFuture<T> owner(String address, BiConsumer<Peer, StreamObserver<T>> call) {
-        if (!links.reaches(address)) {
-            return CompletableFuture.failedFuture(unreachable(address));
-        }
-        return UnaryCall.start(call, peer(address))
-                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(failure(address, thrown)));
     }
 
     // ---- connections and failures

@@ -7,7 +7,6 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerPort;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.daybook.admin.HeadLimit;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.error.Check;
@@ -21,11 +20,7 @@ import io.daybook.base.tls.TlsConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.proxy.access.Gate;
-import io.daybook.proxy.grpc.AdminService;
-import io.daybook.proxy.grpc.CursorService;
-import io.daybook.proxy.grpc.DataService;
-import io.daybook.proxy.grpc.GuardedCalls;
-import io.daybook.proxy.grpc.ProxyService;
+import io.daybook.proxy.grpc.GrpcApi;
 import io.daybook.proxy.http.EventSourceRetry;
 import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
@@ -34,27 +29,24 @@ import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.peer.ProxyCalls;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestMemory;
-import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
 import io.daybook.proxy.wire.TokenFile;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.handler.ssl.ClientAuth;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Listens for clients of streams. Its address is known before the namespace is opened in its name; until {@link #serve} it asks clients to come again. */
 public final class ProxyServer implements AutoCloseable {
-    private static final Duration REQUEST_MAX = Duration.ofMinutes(1);
     private static final Duration HEADERS_MAX = Duration.ofSeconds(10);
     private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
     private static final Duration PING = Duration.ofSeconds(10); // whoever does not answer has gone
@@ -62,13 +54,12 @@ public final class ProxyServer implements AutoCloseable {
     private static final Duration DRAINED_MAX = Duration.ofSeconds(20); // what is left then is given back
     private static final Duration ENDING_MAX = Duration.ofSeconds(2);
     private static final int HEADER_BYTES_MAX = TokenFile.TOKEN_LENGTH_MAX + (16 << 10);
-    private static final int REQUEST_BYTES_MAX = 8 << 20;
     private static final int CONNECTIONS_MAX = 10_000;
 
     private final ProxyConfig config;
     private final Server server;
     private final HostPort address;
-    private final Set<String> calls; // their full names
+    private final GrpcApi grpc;
     private final Gate gate;
     private final ProxyMemory memory;
     private final ProxyLinks links; // to other proxies
@@ -87,36 +78,18 @@ public final class ProxyServer implements AutoCloseable {
         this.links = tls == null ? ProxyLinks.plain(gate::proxyToken) : ProxyLinks.over(tls, gate::proxyToken);
         this.proxies = new ProxyCalls(links);
         HostPort bind = config.bind();
-        GrpcService calls = GrpcService.builder()
-                .addServices(
-                        new DataService(this::ready, proxies),
-                        new AdminService(this::ready, proxies),
-                        new CursorService(this::ready),
-                        new ProxyService(this::ready),
-                        ProtoReflectionServiceV1.newInstance())
-                .enableHealthCheckService(true)
-                .intercept(new GuardedCalls(gate))
-                .maxRequestMessageLength(REQUEST_BYTES_MAX)
-                .build();
-        this.calls = calls.services().stream()
-                .flatMap(service -> service.getMethods().stream())
-                .map(method -> method.getMethodDescriptor().getFullMethodName())
-                .collect(Collectors.toUnmodifiableSet());
-        ServerBuilder builder = Server.builder()
-                .requestTimeout(REQUEST_MAX)
+        this.grpc = new GrpcApi(gate, memory.requests());
+        ServerBuilder builder = grpc.install(Server.builder())
+                .requestTimeout(ServiceLimits.REQUEST_TIMEOUT)
                 .idleTimeout(SILENCE_MAX)
                 .pingInterval(PING)
-                .maxRequestLength(REQUEST_BYTES_MAX)
+                .maxRequestLength(ServiceLimits.REQUEST_BYTES_MAX)
                 .http1MaxHeaderSize(HEADER_BYTES_MAX)
                 .http2MaxHeaderListSize(HEADER_BYTES_MAX)
                 .maxNumConnections(CONNECTIONS_MAX)
                 .gracefulShutdownTimeout(QUIET, ENDING_MAX) // for requests that are being answered
                 .disableServerHeader()
                 .errorHandler((context, cause) -> Problems.of(cause))
-                .service(
-                        calls,
-                        next -> next.decorate(ProxyServer::withoutEnd),
-                        RequestMemory.decorator(memory.requests(), ProxyServer::rejectCall))
                 .serviceUnder(
                         "/",
                         RequestMemory.decorator(memory.requests(), (context, throttled) -> throttled)
@@ -212,8 +185,10 @@ public final class ProxyServer implements AutoCloseable {
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loop);
         Serving now = new Serving(streams, owned, new SharedTails(streams, loop, memory), loop);
         memory.register(streams.metrics());
-        requests = new RequestMetrics(streams.metrics(), calls);
+        requests = new RequestMetrics(streams.metrics(), grpc.methodNames());
         serving = now;
+        StreamService service = new StreamService(now, proxies);
+        grpc.serve(service);
         api = new HttpApi(now, gate, links);
         ProxyAdmin operators = admin;
         if (operators != null) {
@@ -233,14 +208,6 @@ public final class ProxyServer implements AutoCloseable {
         return now == null ? new Metrics() : now.namespace().metrics();
     }
 
-    private Serving ready() {
-        Serving now = serving;
-        if (now == null) {
-            throw notReady();
-        }
-        return now;
-    }
-
     private static StreamException notReady() {
         return new StreamException.Unavailable(
                 Outcome.NOT_APPLIED, "this proxy is starting; ask again in a moment", null);
@@ -255,25 +222,6 @@ public final class ProxyServer implements AutoCloseable {
         return next.serve(context, request);
     }
 
-    /** Sessions last as long as their callers like. */
-    private static HttpResponse withoutEnd(HttpService next, ServiceRequestContext context, HttpRequest request)
-            throws Exception {
-        String path = context.path();
-        if (path.endsWith("Session") || path.endsWith("/Hold") || path.endsWith("/Watch")) {
-            context.clearRequestTimeout();
-            context.setMaxRequestLength(0);
-        }
-        return next.serve(context, request);
-    }
-
-    /** A session may have earlier requests in flight, so the outcome of its failure is unknown. */
-    private static RuntimeException rejectCall(ServiceRequestContext context, StreamException throttled) {
-        return Failures.of(
-                context.maxRequestLength() == 0
-                        ? new StreamException.Unavailable(Outcome.UNKNOWN, String.valueOf(throttled.getMessage()), null)
-                        : throttled);
-    }
-
     private HttpResponse answer(ServiceRequestContext context, HttpRequest request) {
         HttpApi known = api;
         return known == null ? Problems.of(notReady()) : known.serve(context, request);
@@ -282,6 +230,7 @@ public final class ProxyServer implements AutoCloseable {
     /** Hands its streams to other proxies, and then takes no more requests. */
     @Override
     public void close() {
+        grpc.reportUnhealthy();
         Serving last = serving;
         if (last != null) {
             last.owned()
@@ -291,6 +240,7 @@ public final class ProxyServer implements AutoCloseable {
             last.owned().close();
             last.tails().close();
         }
+        grpc.shutDown();
         gate.close();
         ProxyAdmin operators = admin;
         if (operators != null) {

@@ -62,12 +62,12 @@ public final class Caller implements AutoCloseable {
      * Checks that this caller may perform an operation. The service does this for every operation. An adapter can call
      * it earlier, to refuse a request before it reads or decodes the body.
      *
-     * @param stream the name of the stream, the prefix for {@link Operation#LIST}, or empty if the operation has neither
+     * @param stream the name of the stream, the prefix for {@link Action#LIST}, or empty if the operation has neither
      * @throws StreamException.Denied if the access rules do not permit it
      */
-    public void authorize(Operation operation, String stream) {
+    public void authorize(Action action, String stream) {
         if (admission != null) {
-            admission.demand(operation.demands(stream));
+            admission.demand(action.demands(stream));
         }
     }
 

@@ -45,14 +45,14 @@ public final class CursorOperations {
     /** Lists the cursors of a stream, sorted by name. Unlike {@link #listWithLag}, this needs no bookies. */
     public CompletableFuture<List<CursorInfo>> list(Caller caller, StreamRef stream) {
         return dispatcher.run(
-                caller, Operation.CURSOR, stream, cleanup -> open(stream).thenCompose(LogStream::cursors));
+                caller, Action.CURSOR, stream, cleanup -> open(stream).thenCompose(LogStream::cursors));
     }
 
     /** Lists the cursors of a stream with their lag, sorted by name. */
     public CompletableFuture<List<CursorStatus>> listWithLag(Caller caller, StreamRef stream) {
         return dispatcher.run(
                 caller,
-                Operation.CURSOR,
+                Action.CURSOR,
                 stream,
                 cleanup -> open(stream)
                         .thenCompose(found -> found.cursors()
@@ -66,7 +66,7 @@ public final class CursorOperations {
     /** Returns one cursor with its lag. Fails with NotFound. */
     public CompletableFuture<CursorStatus> get(Caller caller, StreamRef stream, String cursor) {
         return dispatcher.run(
-                caller, Operation.CURSOR, stream, cleanup -> open(stream).thenCompose(found -> get(found, cursor)));
+                caller, Action.CURSOR, stream, cleanup -> open(stream).thenCompose(found -> get(found, cursor)));
     }
 
     /**
@@ -76,9 +76,26 @@ public final class CursorOperations {
     public CompletableFuture<StreamCursor> hold(Caller caller, StreamRef stream, String cursor, CursorOptions options) {
         return dispatcher.run(
                 caller,
-                Operation.CURSOR,
+                Action.CURSOR,
                 stream,
                 cleanup -> open(stream).thenCompose(found -> acquire(found, cursor, options, cleanup)));
+    }
+
+    /**
+     * Acquires a cursor again after its session was interrupted. Fails with CursorFenced if another consumer has
+     * acquired it since. The adapter releases the cursor.
+     *
+     * @param leaseEpoch the {@link StreamCursor#leaseEpoch} of the interrupted session
+     */
+    public CompletableFuture<StreamCursor> resume(
+            Caller caller, StreamRef stream, String cursor, CursorOptions options, long leaseEpoch) {
+        return dispatcher.run(
+                caller,
+                Action.CURSOR,
+                stream,
+                cleanup -> open(stream)
+                        .thenCompose(
+                                found -> releaseIfAbandoned(found.resumeCursor(cursor, options, leaseEpoch), cleanup)));
     }
 
     /**
@@ -90,7 +107,7 @@ public final class CursorOperations {
      */
     public CompletableFuture<CursorStatus> commit(
             Caller caller, StreamRef stream, String cursor, long offset, boolean reset, boolean takeOver) {
-        return dispatcher.run(caller, Operation.CURSOR, stream, cleanup -> {
+        return dispatcher.run(caller, Action.CURSOR, stream, cleanup -> {
             if (offset < 0) {
                 throw new StreamException.Invalid("the offset of a cursor must be 0 or more, not %d".formatted(offset));
             }
@@ -112,14 +129,18 @@ public final class CursorOperations {
     public CompletableFuture<Boolean> delete(Caller caller, StreamRef stream, String cursor, OptionalLong nameVersion) {
         return dispatcher.run(
                 caller,
-                Operation.CURSOR,
+                Action.CURSOR,
                 stream,
                 cleanup -> requests.deleteCursor(stream.name(), stream.idOrZero(), cursor, nameVersion));
     }
 
     private static CompletableFuture<StreamCursor> acquire(
             LogStream stream, String cursor, CursorOptions options, Cleanup cleanup) {
-        CompletableFuture<StreamCursor> acquired = stream.openCursor(cursor, options);
+        return releaseIfAbandoned(stream.openCursor(cursor, options), cleanup);
+    }
+
+    private static CompletableFuture<StreamCursor> releaseIfAbandoned(
+            CompletableFuture<StreamCursor> acquired, Cleanup cleanup) {
         cleanup.add(() -> {
             acquired.cancel(false);
             acquired.thenAccept(StreamCursor::close);

@@ -18,16 +18,16 @@ final class Dispatcher {
 
     /** Runs an operation on an existing stream. If the stream was renamed, the failure reports its new name. */
     <T> CompletableFuture<T> run(
-            Caller caller, Operation operation, StreamRef stream, Function<Cleanup, CompletableFuture<T>> body) {
-        return run(caller, operation, stream.name(), cleanup -> reportRename(stream, body.apply(cleanup)));
+            Caller caller, Action action, StreamRef stream, Function<Cleanup, CompletableFuture<T>> body) {
+        return run(caller, action, stream.name(), cleanup -> reportRename(stream, body.apply(cleanup)));
     }
 
     /** Runs an operation. For {@code name}, see {@link Caller#authorize}. */
     <T> CompletableFuture<T> run(
-            Caller caller, Operation operation, String name, Function<Cleanup, CompletableFuture<T>> body) {
+            Caller caller, Action action, String name, Function<Cleanup, CompletableFuture<T>> body) {
         CompletableFuture<T> result = new CompletableFuture<>();
         try {
-            caller.authorize(operation, name);
+            caller.authorize(action, name);
             body.apply(new Cleanup(result)).whenComplete((value, failure) -> {
                 if (failure == null) {
                     result.complete(value);

@@ -33,7 +33,7 @@ public interface Forwarder {
     CompletableFuture<AppendResult> append(Route route, List<LogRecord> records, AppendOptions options);
 
     /** Forwards {@link WriteOperations#tail}. */
-    CompletableFuture<StreamTail> tail(Route route);
+    CompletableFuture<TailInfo> tail(Route route);
 
     /** Forwards {@link WriteOperations#lastSequence}. */
     CompletableFuture<OptionalLong> lastSequence(Route route, long producer);

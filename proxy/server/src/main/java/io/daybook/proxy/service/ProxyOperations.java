@@ -21,27 +21,27 @@ public final class ProxyOperations {
 
     /** Returns the state of this proxy. */
     public CompletableFuture<ProxyState> state(Caller caller) {
-        return dispatcher.run(caller, Operation.LIST_PROXIES, "", cleanup -> owned.state());
+        return dispatcher.run(caller, Action.LIST_PROXIES, "", cleanup -> owned.state());
     }
 
     /** Returns the states of all proxies that respond, this one first. */
     public CompletableFuture<List<ProxyState>> list(Caller caller) {
-        return dispatcher.run(caller, Operation.LIST_PROXIES, "", cleanup -> owned.states());
+        return dispatcher.run(caller, Action.LIST_PROXIES, "", cleanup -> owned.states());
     }
 
     /** Returns the sorted names of the streams that this proxy owns. */
     public CompletableFuture<List<String>> ownedStreams(Caller caller) {
-        return dispatcher.run(caller, Operation.LIST_OWNED, "", cleanup -> owned.names());
+        return dispatcher.run(caller, Action.LIST_OWNED, "", cleanup -> owned.names());
     }
 
     /** Hands all streams to other proxies, and accepts no more until {@link #resume}. */
     public CompletableFuture<ProxyState> drain(Caller caller) {
-        return change(caller, Operation.DRAIN, "", owned::drain);
+        return change(caller, Action.DRAIN, "", owned::drain);
     }
 
     /** Accepts streams again. */
     public CompletableFuture<ProxyState> resume(Caller caller) {
-        return change(caller, Operation.DRAIN, "", owned::resume);
+        return change(caller, Action.DRAIN, "", owned::resume);
     }
 
     /**
@@ -50,21 +50,21 @@ public final class ProxyOperations {
      * @param handedOver whether the caller is the proxy that has owned the stream until now
      */
     public CompletableFuture<ProxyState> take(Caller caller, String stream, boolean handedOver) {
-        return change(caller, Operation.MOVE, stream, () -> owned.take(stream, handedOver));
+        return change(caller, Action.MOVE, stream, () -> owned.take(stream, handedOver));
     }
 
     /** Becomes the owner of a stream, also if another proxy owns it. */
     public CompletableFuture<ProxyState> fetch(Caller caller, String stream) {
-        return change(caller, Operation.MOVE, stream, () -> owned.fetch(stream));
+        return change(caller, Action.MOVE, stream, () -> owned.fetch(stream));
     }
 
     /** Hands a stream that this proxy owns to the proxy with the URL {@code to}. */
     public CompletableFuture<ProxyState> give(Caller caller, String stream, String to) {
-        return change(caller, Operation.MOVE, stream, () -> owned.give(stream, to));
+        return change(caller, Action.MOVE, stream, () -> owned.give(stream, to));
     }
 
     private CompletableFuture<ProxyState> change(
-            Caller caller, Operation operation, String stream, Supplier<CompletableFuture<Void>> step) {
-        return dispatcher.run(caller, operation, stream, cleanup -> step.get().thenCompose(done -> owned.state()));
+            Caller caller, Action action, String stream, Supplier<CompletableFuture<Void>> step) {
+        return dispatcher.run(caller, action, stream, cleanup -> step.get().thenCompose(done -> owned.state()));
     }
 }

@@ -31,7 +31,7 @@ public final class ReadOperations {
      * @param memory holds the memory of the page until the adapter closes its reservation
      */
     public CompletableFuture<Page> read(Caller caller, StreamRef stream, PageQuery query, ResponseMemory memory) {
-        return dispatcher.run(caller, Operation.READ, stream, cleanup -> {
+        return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             ServiceLimits.checkWait(query.maxWait());
             return open(stream).thenCompose(found -> new PageReader(found, query, memory, serving, cleanup).read());
         });
@@ -44,7 +44,7 @@ public final class ReadOperations {
      */
     public CompletableFuture<LiveReader> follow(
             Caller caller, StreamRef stream, FollowQuery query, ResponseMemory memory) {
-        return dispatcher.run(caller, Operation.READ, stream, cleanup -> {
+        return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             int limit = ServiceLimits.records(query.limit());
             return open(stream)
                     .thenCompose(found -> end(found, query)
@@ -68,7 +68,7 @@ public final class ReadOperations {
     public CompletableFuture<PositionToken> resolve(Caller caller, StreamRef stream, StartPosition position) {
         return dispatcher.run(
                 caller,
-                Operation.READ,
+                Action.READ,
                 stream,
                 cleanup -> open(stream)
                         .thenCompose(found -> found.openReader(position))
@@ -83,13 +83,13 @@ public final class ReadOperations {
      * Returns the end of a stream as the bookies know it. This needs no owner, but can be some milliseconds behind
      * {@link WriteOperations#tail}.
      */
-    public CompletableFuture<StreamTail> committedTail(Caller caller, StreamRef stream) {
-        return dispatcher.run(caller, Operation.TAIL, stream, cleanup -> committedTail(open(stream)));
+    public CompletableFuture<TailInfo> committedTail(Caller caller, StreamRef stream) {
+        return dispatcher.run(caller, Action.TAIL, stream, cleanup -> committedTail(open(stream)));
     }
 
-    static CompletableFuture<StreamTail> committedTail(CompletableFuture<LogStream> stream) {
+    static CompletableFuture<TailInfo> committedTail(CompletableFuture<LogStream> stream) {
         return stream.thenCompose(LogStream::describe)
-                .thenApply(info -> new StreamTail(info.tail(), OptionalLong.of(info.head()), info.sealed()));
+                .thenApply(info -> new TailInfo(info.tail(), OptionalLong.of(info.head()), info.sealed()));
     }
 
     private CompletableFuture<LogStream> open(StreamRef stream) {

@@ -45,7 +45,7 @@ public final class StreamOperations {
      * @param limit 1 to {@link ServiceLimits#NAMES_MAX}
      */
     public CompletableFuture<NamePage> list(Caller caller, String prefix, String after, long limit) {
-        return dispatcher.run(caller, Operation.LIST, prefix, cleanup -> {
+        return dispatcher.run(caller, Action.LIST, prefix, cleanup -> {
             int most = ServiceLimits.names(limit);
             return namespace
                     .list(prefix, after, most)
@@ -61,7 +61,7 @@ public final class StreamOperations {
      * @return a future that never completes normally; cancel it to stop watching
      */
     public CompletableFuture<Void> watch(Caller caller, Runnable changed) {
-        return dispatcher.run(caller, Operation.WATCH, "", cleanup -> {
+        return dispatcher.run(caller, Action.WATCH, "", cleanup -> {
             AutoCloseable watch = namespace.watch(changed);
             cleanup.add(() -> stop(watch));
             return new CompletableFuture<>();
@@ -81,7 +81,7 @@ public final class StreamOperations {
             Caller caller, String name, StreamSettings settings, OptionalLong nameVersion) {
         return dispatcher.run(
                 caller,
-                Operation.CREATE,
+                Action.CREATE,
                 name,
                 cleanup -> withDefaults(settings)
                         .thenCompose(config -> namespace.createAtVersion(name, config, nameVersion))
@@ -97,13 +97,13 @@ public final class StreamOperations {
     /** Describes a stream, with its configuration and committed tail. */
     public CompletableFuture<StreamInfo> describe(Caller caller, StreamRef stream) {
         return dispatcher.run(
-                caller, Operation.DESCRIBE, stream, cleanup -> open(stream).thenCompose(LogStream::describe));
+                caller, Action.DESCRIBE, stream, cleanup -> open(stream).thenCompose(LogStream::describe));
     }
 
     /** Returns the id of a stream. Unlike {@link #describe}, this needs no bookies. */
     public CompletableFuture<StreamId> identify(Caller caller, StreamRef stream) {
         return dispatcher.run(
-                caller, Operation.DESCRIBE, stream, cleanup -> open(stream).thenApply(LogStream::id));
+                caller, Action.DESCRIBE, stream, cleanup -> open(stream).thenApply(LogStream::id));
     }
 
     /** Changes the settings that are set in {@code changes}. Concurrent changes of other settings are preserved. */
@@ -132,7 +132,7 @@ public final class StreamOperations {
         };
         return dispatcher.run(
                 caller,
-                Operation.CONFIGURE,
+                Action.CONFIGURE,
                 stream,
                 cleanup -> open(stream).thenCompose(found -> {
                     LogStream guarded = namespace.stream(stream.name(), found.id(), nameVersion);
@@ -168,7 +168,7 @@ public final class StreamOperations {
 
     /** Returns the default configuration of new streams. */
     public CompletableFuture<StreamConfig> defaults(Caller caller) {
-        return dispatcher.run(caller, Operation.GET_DEFAULTS, "", cleanup -> namespace.defaults());
+        return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> namespace.defaults());
     }
 
     /**
@@ -178,7 +178,7 @@ public final class StreamOperations {
     public CompletableFuture<StreamConfig> setDefaults(Caller caller, StreamSettings changes) {
         return dispatcher.run(
                 caller,
-                Operation.SET_DEFAULTS,
+                Action.SET_DEFAULTS,
                 "",
                 cleanup -> updates.run(
                         DEFAULTS_QUEUE,
@@ -189,8 +189,8 @@ public final class StreamOperations {
 
     /** Renames a stream. A request with an id also succeeds if the stream is called {@code next} already. */
     public CompletableFuture<Void> rename(Caller caller, StreamRef stream, String next, OptionalLong nameVersion) {
-        return dispatcher.run(caller, Operation.RENAME, stream.name(), cleanup -> {
-            caller.authorize(Operation.CREATE, next);
+        return dispatcher.run(caller, Action.RENAME, stream.name(), cleanup -> {
+            caller.authorize(Action.CREATE, next);
             return requests.rename(stream.name(), stream.idOrZero(), next, nameVersion);
         });
     }
@@ -198,7 +198,7 @@ public final class StreamOperations {
     /** Deletes a stream, and describes it as it was. A request with an id can be repeated. */
     public CompletableFuture<StreamInfo> delete(Caller caller, StreamRef stream) {
         return dispatcher.run(
-                caller, Operation.DELETE, stream.name(), cleanup -> requests.delete(stream.name(), stream.idOrZero()));
+                caller, Action.DELETE, stream.name(), cleanup -> requests.delete(stream.name(), stream.idOrZero()));
     }
 
     /**
@@ -216,7 +216,7 @@ public final class StreamOperations {
             OptionalLong clientMillis) {
         return dispatcher.run(
                 caller,
-                Operation.TRUNCATE,
+                Action.TRUNCATE,
                 stream,
                 cleanup ->
                         requests.truncate(stream.name(), stream.idOrZero(), before, fixedPositionOnly, clientMillis));
@@ -226,7 +226,7 @@ public final class StreamOperations {
     public CompletableFuture<StreamInfo> forceClose(Caller caller, StreamRef stream, long segment) {
         return dispatcher.run(
                 caller,
-                Operation.FORCE_CLOSE,
+                Action.FORCE_CLOSE,
                 stream,
                 cleanup -> open(stream).thenCompose(found -> found.forceClose(segment)));
     }

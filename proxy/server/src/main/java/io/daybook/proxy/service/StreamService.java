@@ -7,7 +7,7 @@ import io.daybook.stream.StreamException;
 /**
  * The entry point for protocol adapters: all operations of a proxy, grouped by subject.
  *
- * <p>Every operation checks the permissions of its {@link Caller} (see {@link Operation}), applies the {@link
+ * <p>Every operation checks the permissions of its {@link Caller} (see {@link Action}), applies the {@link
  * ServiceLimits}, and is forwarded to the owner of the stream if only the owner can serve it.
  *
  * <p>A method that returns a future does not throw. The future fails with a {@link StreamException}; any other failure

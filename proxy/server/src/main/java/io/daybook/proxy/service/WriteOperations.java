@@ -41,7 +41,7 @@ public final class WriteOperations {
     /** Appends all records or none. Fails with Invalid if there are no records. */
     public CompletableFuture<Appended> append(
             Caller caller, StreamRef stream, List<LogRecord> records, AppendOptions options) {
-        return dispatcher.run(caller, Operation.APPEND, stream, cleanup -> {
+        return dispatcher.run(caller, Action.APPEND, stream, cleanup -> {
             checkNotEmpty(records);
             return router.route(
                     caller,
@@ -64,7 +64,7 @@ public final class WriteOperations {
      * @throws StreamException.Denied if the caller may not append to the stream
      */
     public Appends openSession(Caller caller, StreamRef stream, Optional<String> unreachable) {
-        caller.authorize(Operation.APPEND, stream.name());
+        caller.authorize(Action.APPEND, stream.name());
         Target target = new Target(stream.name(), stream.idOrZero(), unreachable.orElse(""))
                 .notWaiting()
                 .by(caller.quotaName());
@@ -91,17 +91,17 @@ public final class WriteOperations {
     }
 
     /** Returns the end of a stream. Every append that was acknowledged before the call is before that offset. */
-    public CompletableFuture<StreamTail> tail(Caller caller, StreamRef stream) {
+    public CompletableFuture<TailInfo> tail(Caller caller, StreamRef stream) {
         return dispatcher.run(
                 caller,
-                Operation.TAIL,
+                Action.TAIL,
                 stream,
                 cleanup -> router.route(caller, stream, 0, this::localTail, forwarder::tail));
     }
 
-    private CompletableFuture<StreamTail> localTail(Target target) {
+    private CompletableFuture<TailInfo> localTail(Target target) {
         return owned.barrier(target)
-                .thenApply(tail -> new StreamTail(tail, OptionalLong.empty(), false))
+                .thenApply(tail -> new TailInfo(tail, OptionalLong.empty(), false))
                 .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.SealedStream
                         ? ReadOperations.committedTail(requests.open(target.name(), target.id()))
                         : CompletableFuture.failedFuture(failure));
@@ -116,7 +116,7 @@ public final class WriteOperations {
     public CompletableFuture<OptionalLong> lastSequence(Caller caller, StreamRef stream, long producer) {
         return dispatcher.run(
                 caller,
-                Operation.LAST_SEQUENCE,
+                Action.LAST_SEQUENCE,
                 stream,
                 cleanup -> router.route(
                         caller,
@@ -131,7 +131,7 @@ public final class WriteOperations {
     public CompletableFuture<OptionalLong> resolve(Caller caller, StreamRef stream, AppendAttempt attempt) {
         return dispatcher.run(
                 caller,
-                Operation.RESOLVE_APPEND,
+                Action.RESOLVE_APPEND,
                 stream,
                 cleanup -> router.route(
                         caller,
@@ -146,7 +146,7 @@ public final class WriteOperations {
 
     /** Raises the fence of a stream, and returns its tail. Later appends with a lower fence are refused. */
     public CompletableFuture<Long> fence(Caller caller, StreamRef stream, long fence) {
-        return dispatcher.run(caller, Operation.FENCE, stream, cleanup -> {
+        return dispatcher.run(caller, Action.FENCE, stream, cleanup -> {
             if (fence < 0) {
                 throw new StreamException.Invalid("a fence must be 0 to 2^63 - 1");
             }
@@ -159,7 +159,7 @@ public final class WriteOperations {
     public CompletableFuture<StreamInfo> seal(Caller caller, StreamRef stream) {
         return dispatcher.run(
                 caller,
-                Operation.SEAL,
+                Action.SEAL,
                 stream,
                 cleanup -> router.route(caller, stream, 0, owned::sealAndDescribe, forwarder::seal));
     }

@@ -4,8 +4,8 @@ import io.daybook.namespace.access.Permission;
 import io.daybook.proxy.access.Demand;
 import java.util.List;
 
-/** The operations of a proxy, and the permissions that each one requires. */
-public enum Operation {
+/** What a caller can ask of a proxy, and the permissions that each action requires. */
+public enum Action {
     /** Requires its permission for all streams with the listed prefix. */
     LIST(Scope.PREFIX, Permission.DESCRIBE),
     /** Reveals no names, so any authenticated caller may watch. */
@@ -50,7 +50,7 @@ public enum Operation {
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     private final List<Permission> permissions;
 
-    Operation(Scope scope, Permission... permissions) {
+    Action(Scope scope, Permission... permissions) {
         this.scope = scope;
         this.permissions = List.of(permissions);
     }

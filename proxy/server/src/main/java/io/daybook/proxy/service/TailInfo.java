@@ -9,4 +9,4 @@ import java.util.OptionalLong;
  * @param head the offset of the oldest record; absent if the owner of the stream has responded
  * @param sealed whether no record can follow
  */
-public record StreamTail(long tail, OptionalLong head, boolean sealed) {}
+public record TailInfo(long tail, OptionalLong head, boolean sealed) {}

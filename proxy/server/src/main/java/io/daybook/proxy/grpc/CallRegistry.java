@@ -1,0 +1,82 @@
+package io.daybook.proxy.grpc;
+
+import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.proto.DataGrpc;
+import io.daybook.proxy.service.StreamService;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCall.Listener;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Authenticates calls, and keeps track of the open ones so that a shutdown can end them. Safe from any thread. */
+final class CallRegistry implements ServerInterceptor {
+    /** How long a call that does not wait for records may continue after a shutdown has started. */
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
+
+    private final Gate gate;
+    private final Set<OpenCall<?, ?>> open = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable StreamService service;
+    private volatile boolean shutDown;
+
+    CallRegistry(Gate gate) {
+        this.gate = gate;
+    }
+
+    void serve(StreamService next) {
+        service = next;
+    }
+
+    @Override
+    public <Q, A> Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        OpenCall<Q, A> opened;
+        try {
+            opened = new OpenCall<>(call, ready(), gate);
+        } catch (StreamException refused) {
+            OpenCall.close(call, refused);
+            return new Listener<>() {};
+        }
+        open.add(opened);
+        opened.onEnd(() -> open.remove(opened));
+        if (shutDown) {
+            // shutDown() may have missed this call.
+            endForShutdown(opened);
+        }
+        return opened.start(next, headers);
+    }
+
+    private StreamService ready() {
+        StreamService current = service;
+        if (current == null) {
+            throw new StreamException.Unavailable(
+                    Outcome.NOT_APPLIED, "this proxy is starting; retry in a moment", null);
+        }
+        if (shutDown) {
+            throw shuttingDown(Outcome.NOT_APPLIED);
+        }
+        return current;
+    }
+
+    void shutDown() {
+        shutDown = true;
+        open.forEach(CallRegistry::endForShutdown);
+    }
+
+    private static void endForShutdown(OpenCall<?, ?> call) {
+        MethodDescriptor<?, ?> method = call.getMethodDescriptor();
+        boolean waits = method.getType() != MethodDescriptor.MethodType.UNARY
+                || method.getFullMethodName().equals(DataGrpc.getReadMethod().getFullMethodName());
+        call.endAfter(waits ? Duration.ZERO : SHUTDOWN_GRACE, shuttingDown(Outcome.UNKNOWN));
+    }
+
+    private static StreamException shuttingDown(Outcome outcome) {
+        return new StreamException.Unavailable(outcome, "this proxy is shutting down; retry at another proxy", null);
+    }
+}

@@ -1,0 +1,131 @@
+package io.daybook.proxy.grpc;
+
+import io.daybook.proxy.proto.CursorRequest;
+import io.daybook.proxy.proto.CursorResponse;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of {@code Cursors.Hold}. Commits are passed to the cursor as they arrive, so that it can combine their
+ * writes. Belongs to the event loop of the call.
+ */
+final class CursorSession implements StreamObserver<CursorRequest> {
+    private final OpenCall<?, ?> call = OpenCall.current();
+    private final ResponseQueue<CursorResponse> responses;
+
+    /** Steps that arrived before the cursor was acquired, in order. */
+    private final ArrayDeque<Consumer<StreamCursor>> early = new ArrayDeque<>();
+
+    private @Nullable CursorRequest first;
+    private @Nullable StreamCursor cursor;
+    private boolean refused;
+
+    CursorSession(StreamObserver<CursorResponse> client) {
+        this.responses =
+                new ResponseQueue<>(call, client, ServiceLimits.SESSION_COMMITS_MAX, ServiceLimits.SESSION_BYTES_MAX);
+    }
+
+    @Override
+    public void onNext(CursorRequest request) {
+        if (refused) {
+            return;
+        }
+        CompletableFuture<CursorResponse> response;
+        try {
+            response = first == null ? acquire(request) : commit(first, request);
+        } catch (StreamException refusal) {
+            refused = true;
+            response = CompletableFuture.failedFuture(refusal);
+        }
+        responses.add(response, request.getSerializedSize());
+    }
+
+    private CompletableFuture<CursorResponse> acquire(CursorRequest request) {
+        first = request;
+        if (request.getOffset() != 0 || request.getBack()) {
+            throw new StreamException.Invalid(
+                    "the first request only acquires the cursor; send the offset in a second request");
+        }
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CursorOptions options = Requests.cursorOptions(request);
+        long epoch = request.getResumeEpoch();
+        return CallResults.start(
+                        call,
+                        (service, caller) -> epoch == 0
+                                ? service.cursors().hold(caller, stream, request.getCursor(), options)
+                                : service.cursors().resume(caller, stream, request.getCursor(), options, epoch))
+                .thenApplyAsync(this::onAcquired, call.loop());
+    }
+
+    private CursorResponse onAcquired(StreamCursor held) {
+        CursorResponse response = CursorResponse.newBuilder()
+                .setOffset(held.offset())
+                .setLeaseEpoch(held.leaseEpoch())
+                .build();
+        call.onEnd(held::close);
+        if (!call.hasEnded()) {
+            cursor = held;
+            early.forEach(step -> step.accept(held));
+            early.clear();
+            held.closed().whenCompleteAsync((released, lost) -> onClosed(lost), call.loop());
+        }
+        return response;
+    }
+
+    /** If the client has asked for the release, the call already has its outcome and this one has no effect. */
+    private void onClosed(@Nullable Throwable lost) {
+        Throwable failure = lost != null
+                ? lost
+                : new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED, "this proxy is shutting down; retry at another proxy", null);
+        responses.endWith(CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<CursorResponse> commit(CursorRequest held, CursorRequest request) {
+        if (differs(request.getStream(), held.getStream()) || differs(request.getCursor(), held.getCursor())) {
+            throw new StreamException.Invalid("this call holds cursor '%s' of stream %s; start another call for another"
+                    .formatted(held.getCursor(), held.getStream()));
+        }
+        long offset = Messages.unsigned("offset", request.getOffset());
+        boolean back = request.getBack();
+        return whenAcquired(acquired -> back ? acquired.reset(offset) : acquired.commit(offset))
+                .thenApply(
+                        stored -> CursorResponse.newBuilder().setOffset(offset).build());
+    }
+
+    private static boolean differs(String repeated, String original) {
+        return !repeated.isEmpty() && !repeated.equals(original);
+    }
+
+    /** Never completes if the cursor cannot be acquired; that failure ends the call. */
+    private CompletableFuture<Void> whenAcquired(Function<StreamCursor, CompletableFuture<Void>> step) {
+        if (cursor != null) {
+            return step.apply(cursor);
+        }
+        CompletableFuture<StreamCursor> turn = new CompletableFuture<>();
+        early.add(turn::complete);
+        return turn.thenCompose(step);
+    }
+
+    @Override
+    public void onCompleted() {
+        responses.endWith(
+                first == null ? CompletableFuture.completedFuture(null) : whenAcquired(StreamCursor::release));
+    }
+
+    @Override
+    public void onError(Throwable cancelled) {
+        call.fail(cancelled);
+    }
+}

@@ -1,0 +1,41 @@
+package io.daybook.proxy.grpc;
+
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.grpc.protocol.GrpcHeaderNames;
+import com.linecorp.armeria.common.util.TimeoutMode;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.proxy.service.ServiceLimits;
+import io.netty.util.AttributeKey;
+import java.time.Duration;
+import java.util.regex.Pattern;
+
+/** Gives unary calls without a deadline a time limit. A deadline that the client has set is never changed. */
+final class Deadlines {
+    private static final AttributeKey<Boolean> DEFAULTED = AttributeKey.valueOf(Deadlines.class, "defaulted");
+    private static final String DEFAULT_TIMEOUT = ServiceLimits.REQUEST_TIMEOUT.toMillis() + "m";
+
+    /** Armeria takes a timeout of zero to mean none. */
+    private static final Pattern ZERO = Pattern.compile("0+[a-zA-Z]");
+
+    private Deadlines() {}
+
+    /**
+     * Returns {@code request} with the default deadline if it has none. The deadline is added as a header, because
+     * Armeria clears the server's own request timeout for a call without one.
+     */
+    static HttpRequest withDefault(ServiceRequestContext context, HttpRequest request) {
+        String timeout = request.headers().get(GrpcHeaderNames.GRPC_TIMEOUT);
+        if (timeout != null && !ZERO.matcher(timeout).matches()) {
+            return request;
+        }
+        context.setAttr(DEFAULTED, true);
+        return request.withHeaders(request.headers().toBuilder().set(GrpcHeaderNames.GRPC_TIMEOUT, DEFAULT_TIMEOUT));
+    }
+
+    /** Replaces the default time limit of a call, if it has that. */
+    static void replaceDefault(ServiceRequestContext context, Duration timeout) {
+        if (context.hasAttr(DEFAULTED)) {
+            context.setRequestTimeout(TimeoutMode.SET_FROM_NOW, timeout);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.daybook.proxy.grpc;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionRequest;
+import io.grpc.reflection.v1.ServerReflectionResponse;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves reflection under its earlier name, v1alpha, which many tools still use. Both versions have the same messages,
+ * and Armeria accepts only one reflection service, so this one passes its calls to the handler of v1.
+ */
+final class LegacyReflection {
+    private static final String SERVICE = "grpc.reflection.v1alpha.ServerReflection";
+
+    private LegacyReflection() {}
+
+    /** @param methods finds a method of the running server by its full name */
+    static ServerServiceDefinition delegatingTo(Function<String, @Nullable ServerMethodDefinition<?, ?>> methods) {
+        MethodDescriptor<ServerReflectionRequest, ServerReflectionResponse> v1 =
+                ServerReflectionGrpc.getServerReflectionInfoMethod();
+        MethodDescriptor<ServerReflectionRequest, ServerReflectionResponse> v1alpha = v1.toBuilder()
+                .setFullMethodName(SERVICE + "/" + v1.getBareMethodName())
+                .build();
+        return ServerServiceDefinition.builder(SERVICE)
+                .addMethod(
+                        v1alpha,
+                        (call, headers) ->
+                                handler(methods.apply(v1.getFullMethodName())).startCall(call, headers))
+                .build();
+    }
+
+    @SuppressWarnings("unchecked") // the method was found by the name of the descriptor that has these types
+    private static ServerCallHandler<ServerReflectionRequest, ServerReflectionResponse> handler(
+            @Nullable ServerMethodDefinition<?, ?> v1) {
+        return (ServerCallHandler<ServerReflectionRequest, ServerReflectionResponse>)
+                Objects.requireNonNull(v1, "reflection v1 is not served").getServerCallHandler();
+    }
+}

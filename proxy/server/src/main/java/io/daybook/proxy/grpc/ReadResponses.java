@@ -1,0 +1,106 @@
+package io.daybook.proxy.grpc;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.proto.ReadResponse;
+import io.daybook.proxy.proto.Record;
+import io.daybook.proxy.service.Page;
+import io.daybook.proxy.transport.Responses;
+import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Records;
+import io.daybook.stream.StoredBatch;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * Splits a page into responses that a client with default limits accepts. A page is limited by the content of its
+ * records, but offsets, timestamps and headers make its encoding larger. There is at least one response. Not
+ * thread-safe.
+ */
+final class ReadResponses {
+    /** The largest encoding of a gap, with its tag and length. */
+    private static final int GAP_BYTES = 22;
+
+    private static final int RECORD_OVERHEAD_BYTES = 48;
+    private static final int HEADER_OVERHEAD_BYTES = 15;
+
+    private final Page page;
+    private final long until;
+    private int nextRecord;
+    private int nextBatch;
+    private int nextGap;
+    private boolean done;
+
+    ReadResponses(Page page) {
+        this(page, Long.MAX_VALUE);
+    }
+
+    /** @param until records at this offset or later are left out */
+    ReadResponses(Page page, long until) {
+        this.page = page;
+        this.until = until;
+    }
+
+    /** Returns the memory of the responses to a call, which is freed when the call is over. */
+    static ResponseMemory memory(OpenCall<?, ?> call) {
+        return Responses.memory(call.context(), call.service(), ReadResponses::encodedSizeBound);
+    }
+
+    private static long encodedSizeBound(ReadRecord record) {
+        LogRecord content = record.content();
+        return RECORD_OVERHEAD_BYTES
+                + content.contentBytes()
+                + (long) HEADER_OVERHEAD_BYTES * content.headers().size();
+    }
+
+    boolean hasNext() {
+        return !done;
+    }
+
+    ReadResponse next() {
+        Records records = page.records();
+        ReadResponse.Builder response = ReadResponse.newBuilder().setTail(page.tail());
+        ResponseSize size = new ResponseSize();
+        size.reserve((long) GAP_BYTES * (records.gaps().size() - nextGap));
+        OptionalLong leftOut = records.batches().isEmpty() ? addRecords(response, size) : addBatches(response, size);
+        long next = leftOut.orElse(page.next());
+        while (nextGap < records.gaps().size() && records.gaps().get(nextGap).from() < next) {
+            response.addGaps(Messages.of(records.gaps().get(nextGap++)));
+        }
+        done = leftOut.isEmpty() || next >= until;
+        return response.setNext(next)
+                .setEnd(leftOut.isEmpty() && records.endOfStream())
+                .build();
+    }
+
+    /** Returns the offset of the first record that was left out. */
+    private OptionalLong addRecords(ReadResponse.Builder response, ResponseSize size) {
+        List<ReadRecord> records = page.records().records();
+        for (; nextRecord < records.size(); nextRecord++) {
+            ReadRecord record = records.get(nextRecord);
+            Record message = Messages.of(record);
+            if (record.offset() >= until || !size.tryAdd(message)) {
+                return OptionalLong.of(record.offset());
+            }
+            response.addRecords(message);
+        }
+        return OptionalLong.empty();
+    }
+
+    /** Returns the first offset of the first batch that was left out. */
+    private OptionalLong addBatches(ReadResponse.Builder response, ResponseSize size) {
+        List<StoredBatch> batches = page.records().batches();
+        for (; nextBatch < batches.size(); nextBatch++) {
+            StoredBatch batch = batches.get(nextBatch);
+            // The first batch can start before the page, so its offset is no place to continue at.
+            boolean beyondEnd = nextBatch > 0 && batch.firstOffset() >= until;
+            if (beyondEnd || !size.tryAdd(batch.bytes().length)) {
+                return OptionalLong.of(batch.firstOffset());
+            }
+            response.addBatches(UnsafeByteOperations.unsafeWrap(batch.bytes()));
+        }
+        return OptionalLong.empty();
+    }
+}

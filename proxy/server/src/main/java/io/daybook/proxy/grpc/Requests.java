@@ -1,0 +1,174 @@
+package io.daybook.proxy.grpc;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.ledger.DigestType;
+import io.daybook.proxy.proto.Config;
+import io.daybook.proxy.proto.CursorRequest;
+import io.daybook.proxy.proto.LastSequenceRequest;
+import io.daybook.proxy.proto.ReadRequest;
+import io.daybook.proxy.service.FollowQuery;
+import io.daybook.proxy.service.PageQuery;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.StreamSettings;
+import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.Codec;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.TxidMode;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.OptionalLong;
+
+/** Converts the fields of requests to the values of the service. Malformed values throw Invalid. */
+final class Requests {
+    private Requests() {}
+
+    static StreamRef stream(String name, long id) {
+        return id == 0 ? StreamRef.named(name) : StreamRef.of(name, new StreamId(id));
+    }
+
+    static OptionalLong optional(boolean present, long value) {
+        return present ? OptionalLong.of(value) : OptionalLong.empty();
+    }
+
+    /** Converts an unsigned 32-bit limit, for which 0 means {@code unset}. */
+    static long limit(int limit, int unset) {
+        return limit == 0 ? unset : Integer.toUnsignedLong(limit);
+    }
+
+    static PageQuery page(ReadRequest request) {
+        Duration wait = Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMs()));
+        return new PageQuery(
+                Messages.start(request.getFrom()),
+                Messages.options(request),
+                limit(request.getLimit(), ServiceLimits.RECORDS_MAX),
+                // Only a page that waits can pass the tail.
+                request.getToTail() ? Duration.ZERO : wait,
+                Messages.unsigned("min_offset", request.getMinOffset()));
+    }
+
+    static FollowQuery follow(ReadRequest request) {
+        if (request.getToTail() && request.getMinOffset() != 0) {
+            throw new StreamException.Invalid(
+                    "a session cannot combine to_tail with min_offset; get the end from Tail and send it as until");
+        }
+        return new FollowQuery(
+                Messages.start(request.getFrom()),
+                Messages.options(request),
+                limit(request.getLimit(), ServiceLimits.RECORDS_MAX),
+                until(request),
+                request.getToTail());
+    }
+
+    static OptionalLong until(ReadRequest request) {
+        return optional(request.hasUntil(), Messages.unsigned("until", request.getUntil()));
+    }
+
+    static long producer(LastSequenceRequest request) {
+        if (!request.hasProducerName()) {
+            return request.getProducer();
+        }
+        if (request.getProducer() != 0) {
+            throw new StreamException.Invalid("set either producer or producer_name, not both");
+        }
+        return ProducerSequence.idOf(request.getProducerName());
+    }
+
+    static CursorOptions cursorOptions(CursorRequest request) {
+        CursorOptions options = CursorOptions.DEFAULT
+                .withTakeOver(request.getTakeOver())
+                .withKept(!request.getNotKept())
+                .withStart(Messages.start(request.getStart()));
+        return request.getLease() == 0
+                ? options
+                : Messages.checked(() -> options.withLease(millis("lease", request.getLease())));
+    }
+
+    /** Converts a configuration. In a complete one, unset fields count as zero; daybook.proto explains why. */
+    static StreamSettings settings(Config config) {
+        boolean complete = config.hasEnsemble()
+                && config.hasWriteQuorum()
+                && config.hasAckQuorum()
+                && config.hasDigest()
+                && config.hasCodec()
+                && config.hasSegmentSizeMax()
+                && config.hasSegmentAgeMax()
+                && config.hasRecordSizeMax()
+                && config.hasBatchSizeMax();
+        StreamSettings settings = new StreamSettings();
+        if (config.hasEnsemble()) {
+            settings.ensemble(config.getEnsemble());
+        }
+        if (config.hasWriteQuorum()) {
+            settings.writeQuorum(config.getWriteQuorum());
+        }
+        if (config.hasAckQuorum()) {
+            settings.ackQuorum(config.getAckQuorum());
+        }
+        if (config.hasDigest()) {
+            settings.digestType(constant("digest", DigestType.values(), config.getDigest()));
+        }
+        if (config.hasCodec()) {
+            settings.codec(constant("codec", Codec.values(), config.getCodec()));
+        }
+        if (config.hasSegmentSizeMax()) {
+            settings.segmentSizeMax(size("segment_size_max", config.getSegmentSizeMax()));
+        }
+        if (config.hasSegmentAgeMax()) {
+            settings.segmentAgeMax(millis("segment_age_max", config.getSegmentAgeMax()));
+        }
+        if (config.hasRecordSizeMax()) {
+            settings.recordSizeMax(size("record_size_max", config.getRecordSizeMax()));
+        }
+        if (config.hasBatchSizeMax()) {
+            settings.batchSizeMax(size("batch_size_max", config.getBatchSizeMax()));
+        }
+        addZeroableSettings(config, complete, settings);
+        return settings;
+    }
+
+    private static void addZeroableSettings(Config config, boolean complete, StreamSettings settings) {
+        if (complete || config.hasApplicationTxids()) {
+            settings.txidMode(config.getApplicationTxids() ? TxidMode.APPLICATION : TxidMode.TIMESTAMP);
+        }
+        if (complete || config.hasInitialOffset()) {
+            settings.initialOffset(Messages.unsigned("initial_offset", config.getInitialOffset()));
+        }
+        if (complete || config.hasRetentionAge()) {
+            settings.retentionAge(millis("retention_age", config.getRetentionAge()));
+        }
+        if (complete || config.hasRetentionSize()) {
+            settings.retentionSize(size("retention_size", config.getRetentionSize()));
+        }
+        if (complete || config.hasRetentionWaits()) {
+            settings.retentionWaits(config.getRetentionWaits());
+        }
+        if (complete || config.hasRetentionWaitsSizeMax()) {
+            settings.retentionWaitsSizeMax(size("retention_waits_size_max", config.getRetentionWaitsSizeMax()));
+        }
+        if (complete || config.hasFenceRequired()) {
+            settings.fenceRequired(config.getFenceRequired());
+        }
+    }
+
+    private static DataSize size(String field, long bytes) {
+        return DataSize.bytes(Messages.unsigned(field, bytes));
+    }
+
+    private static Duration millis(String field, long millis) {
+        return Duration.ofMillis(Messages.unsigned(field, millis));
+    }
+
+    private static <E extends Enum<E>> E constant(String field, E[] constants, String name) {
+        for (E constant : constants) {
+            if (constant.name().equals(name)) {
+                return constant;
+            }
+        }
+        throw new StreamException.Invalid(
+                "%s must be one of %s, not '%s'".formatted(field, Arrays.toString(constants), name));
+    }
+}
