@@ -208,6 +208,7 @@ class GateTest {
                 Demand.ofAll(Permission.READ, "orders"))) {
             assertThatThrownBy(() -> reader.demand(List.of(more))).isInstanceOf(Denied.class);
         }
+        assertThatThrownBy(() -> reader.demand(List.of())).isInstanceOf(Denied.class);
         assertThatThrownBy(() -> reader.issueTicket("orders")).isInstanceOf(Denied.class);
         assertThatThrownBy(() -> admit(other, bearer(OLD, "old")).issueTicket("payroll"))
                 .isInstanceOf(Denied.class);

@@ -37,13 +37,13 @@ public final class Admission implements AutoCloseable {
      */
     public void demand(List<Demand> demands) {
         String ticketStream = credential.ticketStream();
+        // Also for operations that require no permission.
+        if (ticketStream != null && !demands.equals(List.of(Demand.of(Permission.READ, ticketStream)))) {
+            throw denied("this ticket only allows reading stream '%s'; send a bearer token".formatted(ticketStream));
+        }
         for (Demand each : demands) {
             if (granted.contains(each)) {
                 continue;
-            }
-            if (ticketStream != null && !each.equals(Demand.of(Permission.READ, ticketStream))) {
-                throw denied(
-                        "this ticket only allows reading stream '%s'; send a bearer token".formatted(ticketStream));
             }
             if (!each.isMet(gate.rules(), who())) {
                 throw denied(
