@@ -87,7 +87,7 @@ async function follow(name, changed) {
   const told = (event, data) => {
     if (event === "open") one.trouble = undefined;
     if (event === "end") one.ended = "The stream is sealed: nothing follows.";
-    if (event === "error") one.trouble = data.detail;
+    if (event === "failure") one.trouble = data.detail;
     if (event === "message") {
       next = data.offset + 1;
       one.info.tail = Math.max(one.info.tail, next);

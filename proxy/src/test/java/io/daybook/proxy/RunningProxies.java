@@ -1,5 +1,6 @@
 package io.daybook.proxy;
 
+import io.daybook.base.metrics.Metrics;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.access.AccessStore;
@@ -7,6 +8,7 @@ import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -53,6 +55,14 @@ public final class RunningProxies implements AutoCloseable {
         return proxies.values().stream()
                 .map(proxy -> proxy.metrics().read().toString())
                 .collect(Collectors.joining("\n"));
+    }
+
+    /** The sum of the counters or gauges with this name and these tag values in the proxy at {@code url}. */
+    public long metric(String url, String name, String... tagValues) {
+        return proxies.get(url).metrics().series().stream()
+                .filter(series -> series.name().equals(name) && series.tags().containsAll(List.of(tagValues)))
+                .mapToLong(Metrics.Series::value)
+                .sum();
     }
 
     /** Ends the proxy at {@code url}, which gives its streams back. */

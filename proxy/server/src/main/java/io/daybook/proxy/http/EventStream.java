@@ -15,6 +15,7 @@ import io.daybook.proxy.service.FollowQuery;
 import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.transport.CloseDelimitedResponse;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.proxy.transport.StalledClients;
 import io.daybook.proxy.transport.WriteTracker;
@@ -103,9 +104,10 @@ final class EventStream {
     }
 
     private HttpResponse start(ResumePoint resume) {
+        CloseDelimitedResponse.install(context);
         writes.onWritten(this::onWritten);
         out.write(HEADERS.toBuilder()
-                .set("daybook-stream-id", reader.position().stream().toString())
+                .set(ApiHeaders.STREAM_ID, reader.position().stream().toString())
                 .build());
         // A client that reconnects knows its position.
         send(resume.reconnects() ? new byte[0] : encoder.position(), false);

@@ -70,6 +70,9 @@ public final class HttpApi implements HttpService {
 
     @Override
     public HttpResponse serve(ServiceRequestContext context, HttpRequest request) {
+        if (context.path().equals(OpenApiDescription.PATH)) {
+            return OpenApiDescription.serve(request.method());
+        }
         try {
             Target target = Target.parse(context.rawPath());
             Route route = target == null ? null : Routing.find(request.method(), target);
