@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The examples of docs/proxy.md in other languages, run by their interpreters where there are any. */
+/** The examples of docs/http.md in other languages, run by their interpreters where there are any. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("external")
 class ProxyExamplesTest {
@@ -49,7 +49,7 @@ class ProxyExamplesTest {
     @CsvSource({"python, python3", "js, node"})
     void runs(String language, String interpreter) throws Exception {
         Programs.require(Programs.installed(interpreter) != null, interpreter + " is not installed");
-        Path page = Path.of("docs/proxy.md");
+        Path page = Path.of("docs/http.md");
         String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
         Matcher example = Pattern.compile("```" + language + "\\n(.*?)```", Pattern.DOTALL)
                 .matcher(text);

@@ -104,6 +104,7 @@ class RequestBodyTest {
         assertRejected(400, "text/plain", "gzip", wrongChecksum);
         assertRejected(400, "text/plain", "gzip", TEXT);
         assertRejected(400, "text/plain", "deflate", concat(deflate(TEXT, false), TEXT));
+        assertRejected(400, "text/plain", "", gzip(TEXT));
         assertRejected(415, "text/plain", "br", TEXT);
     }
 

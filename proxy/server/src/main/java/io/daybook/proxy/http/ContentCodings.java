@@ -69,6 +69,12 @@ final class ContentCodings {
                 HttpHeaders.of(HttpHeaderNames.ACCEPT_ENCODING, "gzip, deflate"));
     }
 
+    /** Returns whether {@code content} starts like gzip data, which no text in UTF-8 does. */
+    static boolean looksLikeGzip(byte[] content) {
+        ByteBuffer in = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
+        return content.length > 2 && Short.toUnsignedInt(in.getShort()) == GZIP_MAGIC && in.get() == DEFLATE_METHOD;
+    }
+
     boolean isIdentity() {
         return codings.isEmpty();
     }

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordJson {
     private static final String BASE64_SUFFIX = "Base64";
+    private static final byte[] NO_BYTES = {};
+
+    /** More than fit into the largest batch. The limit keeps an array of empty headers from filling the heap. */
+    private static final int HEADERS_MAX = 450_000;
 
     private RecordJson() {}
 
@@ -143,6 +147,7 @@ public final class RecordJson {
         }
         in.requireArray("headers, unless it is an object,");
         while (in.nextElement()) {
+            require(headers.size() < HEADERS_MAX, "the record has too many headers to be stored");
             in.requireObject("a header");
             byte[] name = null;
             byte[] value = null;
@@ -153,7 +158,7 @@ public final class RecordJson {
                     default -> throw JsonInput.unknownField(field, "name, nameBase64, value or valueBase64");
                 }
             }
-            headers.add(new RecordHeader(name == null ? new byte[0] : name, value == null ? new byte[0] : value));
+            headers.add(new RecordHeader(name == null ? NO_BYTES : name, value == null ? NO_BYTES : value));
         }
         return headers;
     }

@@ -132,6 +132,13 @@ final class RequestBody {
             return received;
         }
         byte[] content = codings.decode(received, BYTES_MAX);
+        // The server hides Transfer-Encoding from services, so gzip as a transfer coding shows only in the content.
+        if (type.equals(MediaTypes.TEXT) && ContentCodings.looksLikeGzip(content)) {
+            throw new HttpProblem(
+                    HttpStatus.BAD_REQUEST,
+                    "the body is gzip data, not text; send 'Content-Encoding: gzip' to have it decompressed, or"
+                            + " 'Content-Type: application/octet-stream' to store it as one record");
+        }
         boolean json = !type.equals(MediaTypes.TEXT) && !type.equals(MediaTypes.BINARY);
         Charset actual = charset == null && json ? detectJsonCharset(content) : charset;
         return actual == null || actual.equals(StandardCharsets.UTF_8) ? content : toUtf8(content, actual);
