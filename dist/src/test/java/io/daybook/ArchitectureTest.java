@@ -168,10 +168,13 @@ final class ArchitectureTest {
     static final ArchRule onlyTheIndexUsesRocksDb =
             in("io.daybook..").except("io.daybook.bookie.index..").mayNotImport("org.rocksdb..");
 
-    /** The embedded servers are ZooKeeper's too. */
+    /** The embedded servers are ZooKeeper's too, and the commit benchmark uses its bare client as the baseline. */
     @ArchTest
     static final ArchRule onlyZooKeeperMetadataAndEmbeddedServersUseZooKeeper = in("io.daybook..")
-            .except("io.daybook.ledger.metadata.zookeeper..", "io.daybook.bookie.embedded..")
+            .except(
+                    "io.daybook.ledger.metadata.zookeeper..",
+                    "io.daybook.bookie.embedded..",
+                    "io.daybook.benchmarks.commit")
             .mayNotImport("org.apache.zookeeper..");
 
     /** Certificates become Netty's contexts in one place, for transport and proxy alike; both HTTP servers bound how long their clients take. */

@@ -28,6 +28,7 @@ import picocli.CommandLine.Option;
             BenchCommand.Tail.class,
             BenchCommand.Mixed.class,
             BenchCommand.Recovery.class,
+            BenchCommit.class,
             BenchCompare.class,
             BenchMicro.class
         })

@@ -27,7 +27,7 @@ final class Converters {
     static void register(CommandLine program) {
         program.registerConverter(Replication.class, sentences(Replication::parse));
         program.registerConverter(DataSize.class, sentences(DataSize::parse));
-        program.registerConverter(Duration.class, sentences(Durations::parse));
+        program.registerConverter(Duration.class, sentences(Converters::duration));
         program.registerConverter(Path.class, sentences(Converters::path));
         program.registerConverter(LedgerId.class, sentences(Converters::ledger));
         program.registerConverter(DigestType.class, sentences(Converters::digest));
@@ -44,6 +44,11 @@ final class Converters {
                 throw new TypeConversionException(wrong.getMessage());
             }
         };
+    }
+
+    /** Unlike the configuration file, the command line also accepts {@code m} for minutes. */
+    private static Duration duration(String word) {
+        return Durations.parse(word.replaceFirst("(?<=\\d)m$", "min"));
     }
 
     /** An empty word is a variable that was never set, not the current folder. */
@@ -87,7 +92,7 @@ final class Converters {
             return StartPosition.time(
                     word.startsWith("-")
                             ? Instant.ofEpochMilli(SystemClock.INSTANCE.millis())
-                                    .minus(Durations.parse(word.substring(1).replaceFirst("(?<=\\d)m$", "min")))
+                                    .minus(duration(word.substring(1)))
                             : Instant.parse(word));
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException("'" + word + "' is not a position; use " + POSITIONS, e);

@@ -3,21 +3,25 @@ package io.daybook.cli;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.daybook.proxy.http.RecordJson;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StreamException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** How records stand on standard input and output. What one command prints, another takes in the same form. */
+/** The formats of records on standard input and output. What {@code read} prints, {@code append} accepts. */
 enum RecordForm {
     /** Each line is the value of a record, its bytes as they are. */
     TEXT,
@@ -26,9 +30,15 @@ enum RecordForm {
     /** Each line is an object with {@code value}, and {@code key} and {@code headers} where there are any. */
     JSON,
     /** Each line is the value of a record in base64. */
-    BASE64;
+    BASE64,
+    /** Each line is a record in the JSON shape of the HTTP API. */
+    NDJSON;
 
     private static final JsonFactory FACTORY = new JsonFactory();
+
+    boolean isJson() {
+        return this == JSON || this == NDJSON;
+    }
 
     /** The records of an input. */
     interface Source {
@@ -74,10 +84,10 @@ enum RecordForm {
         return LogRecord.of(all);
     }
 
-    /** Only JSON skips blank lines. In text and base64, an empty line is a record with an empty value. */
+    /** Only the JSON formats skip blank lines. In text and base64, an empty line is a record with an empty value. */
     private @Nullable LogRecord nextLine(LineReader lines) throws IOException {
         byte[] line = lines.next();
-        while (this == JSON && line != null && isBlank(line)) {
+        while (isJson() && line != null && isBlank(line)) {
             line = lines.next();
         }
         if (line == null) {
@@ -98,21 +108,25 @@ enum RecordForm {
 
     /** Longest line that can hold a value of {@code valueBytesMax}. */
     int lineBytesMax(int valueBytesMax) {
-        return this == TEXT ? valueBytesMax : 2 * valueBytesMax + (1 << 16);
+        // JSON escapes a byte with up to six characters, and NDJSON repeats the value in base64.
+        return this == TEXT ? valueBytesMax : (isJson() ? 8 : 2) * valueBytesMax + (1 << 16);
     }
 
     private LogRecord parse(byte[] line, long number) {
         try {
+            if (this == NDJSON) {
+                return RecordJson.parse(line);
+            }
             return this == BASE64
                     ? LogRecord.of(decode(new String(line, StandardCharsets.UTF_8)
                             .replace("\uFEFF", "")
                             .strip()))
                     : object(line);
-        } catch (UnknownField unknown) {
+        } catch (InvalidRecord | StreamException.Invalid invalid) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "line %d is not a record in JSON: %s".formatted(number, unknown.getMessage()),
-                    unknown);
+                    "line %d is not a record in JSON: %s".formatted(number, invalid.getMessage()),
+                    invalid);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -130,12 +144,27 @@ enum RecordForm {
 
     // ---- JSON
 
-    private static final class UnknownField extends IOException {
+    /** Well-formed JSON that is not a record; the message says why. */
+    private static final class InvalidRecord extends IOException {
         private static final long serialVersionUID = 1;
 
-        UnknownField(String field, String known) {
-            super("unknown field '%s' (%s)".formatted(field, known));
+        InvalidRecord(String message) {
+            super(message);
         }
+    }
+
+    private static InvalidRecord unknownField(String field, String known) {
+        return new InvalidRecord("unknown field '%s' (%s)".formatted(field, known));
+    }
+
+    /** Returns the current field's name. Fails if the object already had that field, as text or as base64. */
+    private static String fieldName(JsonParser json, Set<String> seen) throws IOException {
+        String field = json.currentName();
+        String plain = field.endsWith("Base64") ? field.substring(0, field.length() - "Base64".length()) : field;
+        if (!seen.add(plain)) {
+            throw new InvalidRecord("'%s' is given twice".formatted(plain));
+        }
+        return field;
     }
 
     private static LogRecord object(byte[] line) throws IOException {
@@ -143,10 +172,11 @@ enum RecordForm {
         byte[] value = null;
         boolean hasValue = false;
         List<RecordHeader> headers = new ArrayList<>();
+        Set<String> seen = new HashSet<>();
         try (JsonParser json = FACTORY.createParser(line)) {
             require(json.nextToken() == JsonToken.START_OBJECT);
             while (json.nextToken() != JsonToken.END_OBJECT) {
-                String field = json.currentName();
+                String field = fieldName(json, seen);
                 json.nextToken();
                 switch (field) {
                     case "key", "keyBase64" -> key = bytes(json, field);
@@ -162,7 +192,7 @@ enum RecordForm {
                     }
                     case "offset", "timestamp", "txid" ->
                         require(json.currentToken().isNumeric());
-                    default -> throw new UnknownField(field, "a record has value, key and headers");
+                    default -> throw unknownField(field, "a record has value, key and headers");
                 }
             }
             require(hasValue && json.nextToken() == null);
@@ -172,15 +202,16 @@ enum RecordForm {
 
     private static RecordHeader header(JsonParser json) throws IOException {
         require(json.currentToken() == JsonToken.START_OBJECT);
+        Set<String> seen = new HashSet<>();
         byte[] name = null;
         byte[] value = null;
         while (json.nextToken() != JsonToken.END_OBJECT) {
-            String field = json.currentName();
+            String field = fieldName(json, seen);
             json.nextToken();
             switch (field) {
                 case "name", "nameBase64" -> name = bytes(json, field);
                 case "value", "valueBase64" -> value = bytes(json, field);
-                default -> throw new UnknownField(field, "a header has name and value");
+                default -> throw unknownField(field, "a header has name and value");
             }
         }
         if (name == null || value == null) {
@@ -195,7 +226,15 @@ enum RecordForm {
         }
         require(json.currentToken() == JsonToken.VALUE_STRING);
         String text = json.getText();
-        return field.endsWith("Base64") ? decode(text) : text.getBytes(StandardCharsets.UTF_8);
+        if (field.endsWith("Base64")) {
+            return decode(text);
+        }
+        if (text.codePoints().anyMatch(point -> Character.getType(point) == Character.SURROGATE)) {
+            throw new InvalidRecord(
+                    "'%s' contains an unpaired surrogate, which UTF-8 cannot encode; use '%sBase64' for binary data"
+                            .formatted(field, field));
+        }
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     private static void require(boolean ok) {
@@ -211,6 +250,7 @@ enum RecordForm {
             case TEXT -> out.line(record.value());
             case RAW -> out.bytes(record.value());
             case BASE64 -> out.line(Base64.getEncoder().encodeToString(record.value()));
+            case NDJSON -> out.line(RecordJson.toBytes(record));
             case JSON -> out.line(JsonOutput.line(row(record)));
         }
     }

@@ -12,6 +12,7 @@ import io.daybook.stream.WriterOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +48,8 @@ final class StreamAppend extends StreamCommand.OnStream {
 
     @Option(
             names = "--take-over",
-            description = "end the rights of whoever owns the stream now, instead of waiting up to 30 s for it to go")
+            description =
+                    "fence the current owner of the stream, instead of waiting up to 30 s for it to release the stream")
     private boolean takeOver;
 
     @Option(
@@ -55,14 +57,19 @@ final class StreamAppend extends StreamCommand.OnStream {
             paramLabel = "FORM",
             defaultValue = "text",
             description =
-                    "text (default): one record per line; json, base64: one record per line, as 'read' prints them (json skips blank lines); raw: the whole input is one record")
+                    "text (default): one record per line; ndjson (as in the HTTP API), json, base64: one record per line, as 'read' prints them (ndjson and json skip blank lines); raw: the whole input is one record")
     private RecordForm form = RecordForm.TEXT;
 
     @Option(names = "--key", paramLabel = "KEY", description = "the key of every record")
     private @Nullable String key;
 
-    @Option(names = "--header", paramLabel = "NAME=VALUE", description = "a header of every record; may be repeated")
-    private Map<String, String> headers = new LinkedHashMap<>();
+    @Option(
+            names = "--header",
+            paramLabel = "NAME=VALUE",
+            description = "a header of every record; may be repeated, also with the same name")
+    private List<String> headerOptions = new ArrayList<>();
+
+    private List<RecordHeader> headers = List.of();
 
     @Option(
             names = "--producer",
@@ -75,6 +82,17 @@ final class StreamAppend extends StreamCommand.OnStream {
     void check() {
         super.check();
         options.over(StreamConfig.DEFAULT);
+        headers = headerOptions.stream().map(StreamAppend::header).toList();
+    }
+
+    private static RecordHeader header(String option) {
+        int equals = option.indexOf('=');
+        if (equals < 0) {
+            throw new CommandFailure(ExitCode.USAGE, "--header '%s' is not of the form NAME=VALUE".formatted(option));
+        }
+        return new RecordHeader(
+                option.substring(0, equals).getBytes(StandardCharsets.UTF_8),
+                option.substring(equals + 1).getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
@@ -172,10 +190,8 @@ final class StreamAppend extends StreamCommand.OnStream {
 
     private LogRecord marked(LogRecord record) {
         LogRecord marked = key == null ? record : record.withKey(key.getBytes(StandardCharsets.UTF_8));
-        for (Map.Entry<String, String> header : headers.entrySet()) {
-            marked = marked.withHeader(new RecordHeader(
-                    header.getKey().getBytes(StandardCharsets.UTF_8),
-                    header.getValue().getBytes(StandardCharsets.UTF_8)));
+        for (RecordHeader header : headers) {
+            marked = marked.withHeader(header);
         }
         return marked;
     }

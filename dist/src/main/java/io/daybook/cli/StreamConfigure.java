@@ -13,6 +13,7 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream config}: how a stream is kept. */
 @Command(
         name = "config",
+        aliases = "configure",
         description =
                 "Changes how a stream is kept, as far as options say so, and prints it. A writer notices when it is opened.",
         footer = {"", "Example: daybook stream config numbers --retention-age 7d"})

@@ -5,6 +5,7 @@ import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -17,12 +18,39 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook stream cursor …}: places that the cluster keeps for consumers. */
+/** {@code daybook stream cursor …}: the durable offsets of consumers. */
 @Command(
         name = "cursor",
-        description = "Named places in a stream, kept for consumers that may go on elsewhere.",
+        description = "Cursors: named, durable consumer offsets.",
         subcommands = {StreamCursors.ListAll.class, StreamCursors.Set.class, StreamCursors.Delete.class})
 final class StreamCursors extends Group {
+    private static final Duration NOTICE_DELAY = Duration.ofSeconds(5);
+
+    /** Acquires a cursor. Waits for the lease of a dead holder to expire, but fails if the holder is alive. */
+    static StreamCursor acquire(LogStream stream, String name, CursorOptions options) throws InterruptedException {
+        CompletableFuture<StreamCursor> acquired = stream.openCursor(name, options);
+        if (!completesWithin(acquired, NOTICE_DELAY)) {
+            System.err.printf("waiting for cursor %s to be released, or for its lease to expire%n", name);
+            if (!completesWithin(acquired, options.lease()) && acquired.cancel(false)) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "cursor %s of stream %s is held by a running consumer; stop it, or add --take-over"
+                                .formatted(name, stream.name()));
+            }
+        }
+        return acquired.join();
+    }
+
+    private static boolean completesWithin(CompletableFuture<?> future, Duration timeout) throws InterruptedException {
+        try {
+            future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return true;
+        } catch (ExecutionException failed) {
+            return true;
+        } catch (TimeoutException pending) {
+            return false;
+        }
+    }
 
     /** Commands about one cursor. */
     abstract static class OnCursor extends StreamCommand.OnStream {
@@ -66,13 +94,13 @@ final class StreamCursors extends Group {
 
     @Command(
             name = "set",
-            description = "Puts a cursor at an offset, also back; makes it if there is none.",
+            description = "Moves a cursor to an offset, also backwards, and creates it if necessary.",
             footer = {"", "Example: daybook stream cursor set numbers reports 1000"})
     static final class Set extends OnCursor {
-        @Parameters(index = "2", paramLabel = "OFFSET", description = "everything before it counts as done")
+        @Parameters(index = "2", paramLabel = "OFFSET", description = "the offset of the next record to consume")
         private long offset;
 
-        @Option(names = "--take-over", description = "also if a living process holds the cursor")
+        @Option(names = "--take-over", description = "take the cursor even if a consumer holds it")
         private boolean takeOver;
 
         @Override
@@ -92,7 +120,7 @@ final class StreamCursors extends Group {
                         ExitCode.NOT_FOUND,
                         "stream %s has no offset %d: its tail is at %d".formatted(name(), offset, tail));
             }
-            StreamCursor cursor = take(stream);
+            StreamCursor cursor = acquire(stream, cursor(), CursorOptions.DEFAULT.withTakeOver(takeOver));
             cursor.reset(offset).join();
             cursor.release().join();
             long head = stream.describe().join().head();
@@ -108,30 +136,11 @@ final class StreamCursors extends Group {
             }
             return ExitCode.OK;
         }
-
-        /** Waits while the holder may be gone, but not for one that lives. */
-        private StreamCursor take(LogStream stream) throws InterruptedException {
-            CompletableFuture<StreamCursor> taken =
-                    stream.openCursor(cursor(), CursorOptions.DEFAULT.withTakeOver(takeOver));
-            try {
-                taken.get(CursorOptions.DEFAULT.lease().plusSeconds(5).toMillis(), TimeUnit.MILLISECONDS);
-            } catch (TimeoutException held) {
-                if (taken.cancel(false)) {
-                    throw new CommandFailure(
-                            ExitCode.CONFLICT,
-                            "cursor %s of stream %s is held by a process that lives; stop it, or add --take-over"
-                                    .formatted(cursor(), name()));
-                }
-            } catch (ExecutionException failed) {
-                return taken.join(); // which says why
-            }
-            return taken.join();
-        }
     }
 
     @Command(
             name = "delete",
-            description = "Forgets a cursor.",
+            description = "Deletes a cursor.",
             footer = {"", "Example: daybook stream cursor delete numbers reports --yes"})
     static final class Delete extends OnCursor {
         @Mixin

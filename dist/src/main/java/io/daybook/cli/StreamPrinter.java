@@ -3,65 +3,165 @@ package io.daybook.cli;
 import io.daybook.base.error.Advice;
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
-import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command that prints records of a stream. */
+/** A command that prints the records of a stream, and optionally commits them to a cursor. */
 abstract class StreamPrinter extends StreamCommand.OnStream {
-    private static final long RETRY_MILLIS = 500;
+    private static final long RETRY_BACKOFF_MILLIS = 500;
 
     @Option(
             names = "--format",
             paramLabel = "FORM",
             description =
-                    "text (default): the value of each record and a line feed; json: a line with all there is; base64: a line with the value; raw: values with nothing between")
+                    "text (default): one value per line; ndjson: one record per line, as in the HTTP API; json: one record per line, with text values; base64: one encoded value per line; raw: values without separators")
     private @Nullable RecordForm form;
 
-    final void print(Results out, ReadRecord record) {
-        RecordForm asked = form;
-        (asked != null ? asked : output.json() ? RecordForm.JSON : RecordForm.TEXT).print(out, record);
+    @Option(
+            names = {"-n", "--last"},
+            paramLabel = "N",
+            description = "start N records before the tail")
+    private @Nullable Long last;
+
+    @Option(
+            names = "--cursor",
+            paramLabel = "CURSOR",
+            description =
+                    "resume at this cursor, and commit the records that have been printed; a new cursor is created at the start position")
+    private @Nullable String cursorName;
+
+    @Option(names = "--take-over", description = "take the cursor even if another consumer holds it")
+    private boolean takeOver;
+
+    private final Results out = new Results(System.out);
+    private @Nullable StartPosition start;
+    private @Nullable LogStream stream;
+    private @Nullable ConsumedCursor cursor;
+
+    /** Returns the value of {@code --from}, if it was given. */
+    abstract @Nullable ReadPosition from();
+
+    abstract StartPosition defaultStart();
+
+    /** Prints records from {@code start} on. */
+    abstract void print(Namespace namespace, StartPosition start);
+
+    @Override
+    void check() {
+        super.check();
+        ReadPosition from = from();
+        if (last != null && from != null) {
+            throw new CommandFailure(ExitCode.USAGE, "--last and --from both set the start position; keep one");
+        }
+        if (last != null && last < 0) {
+            throw new CommandFailure(ExitCode.USAGE, "--last is %d; give 0 or more".formatted(last));
+        }
+        if (takeOver && cursorName == null) {
+            throw new CommandFailure(ExitCode.USAGE, "--take-over applies to a cursor; add --cursor NAME");
+        }
+        if (output.json() && form != null && !form.isJson()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--format %s and --output json contradict each other; keep one"
+                            .formatted(form.name().toLowerCase(Locale.ROOT)));
+        }
+        start = from != null ? from.start() : last != null ? StartPosition.last(last) : null;
     }
 
-    /** Prints what is there and what comes, until the stream is sealed; waits while the cluster does not answer. */
-    final int follow(Namespace namespace, StartPosition from) {
-        Results out = new Results(System.out);
+    @Override
+    final void prepare(Connection connection) {
+        ReadPosition from = from();
+        if (from != null) {
+            start = from.corrected(connection).start();
+        }
+    }
+
+    @Override
+    final int run(Namespace namespace) throws InterruptedException {
+        StartPosition position = Objects.requireNonNullElse(start, defaultStart());
+        String name = cursorName;
+        if (name == null) {
+            print(namespace, position);
+            return ExitCode.OK;
+        }
+        LogStream found = stream(namespace);
+        boolean startOverridden = start != null
+                && found.cursors().join().stream().anyMatch(each -> each.name().equals(name));
+        CursorOptions options = CursorOptions.DEFAULT.withTakeOver(takeOver).withStart(position);
+        try (ConsumedCursor consumed = new ConsumedCursor(StreamCursors.acquire(found, name, options))) {
+            consumed.stopOnExit();
+            cursor = consumed;
+            if (startOverridden) {
+                System.err.printf(
+                        "resuming cursor %s at offset %d; the start position applies only to a new cursor%n",
+                        name, consumed.offset());
+            }
+            print(namespace, StartPosition.offset(consumed.offset()));
+        }
+        return ExitCode.OK;
+    }
+
+    /** Returns the first stream that the name resolved to: an offset means nothing in a later stream of that name. */
+    final LogStream stream(Namespace namespace) {
+        if (stream == null) {
+            stream = open(namespace);
+        }
+        return stream;
+    }
+
+    /** Waits for a read of {@code reader}, prints and flushes its records, and commits them if there is a cursor. */
+    final Records printNext(StreamReader reader, CompletableFuture<Records> read) {
+        ConsumedCursor consumed = cursor;
+        if (consumed == null) {
+            Records records = read.join();
+            write(records);
+            return records;
+        }
+        Records records = consumed.await(read);
+        consumed.printAndCommit(() -> write(records), reader.offset());
+        return records;
+    }
+
+    private void write(Records records) {
+        RecordForm chosen = form != null ? form : output.json() ? RecordForm.JSON : RecordForm.TEXT;
+        records.forEach(record -> chosen.print(out, record));
+        out.flush();
+    }
+
+    /** Prints records until the stream is sealed, and waits while the cluster is unavailable. */
+    final void follow(Namespace namespace, StartPosition from) {
         StartPosition position = from;
-        Supplier<LogStream> stream = resolvedOnce(namespace);
-        boolean interrupted = false;
+        boolean disconnected = false;
         StreamReader reader = null;
         try {
             while (true) {
                 try {
                     if (reader == null) {
-                        reader = stream.get().openReader(position).join();
-                    } else if (interrupted) {
-                        stream.get().tail().join();
+                        reader = stream(namespace).openReader(position).join();
+                    } else if (disconnected) {
+                        stream(namespace).tail().join();
                     }
-                    if (interrupted) {
-                        interrupted = false;
+                    if (disconnected) {
+                        disconnected = false;
                         System.err.println("the cluster answers again; going on at offset " + reader.offset());
                     }
                     position = StartPosition.offset(reader.offset());
-                    Records records = reader.next().join();
-                    records.forEach(record -> print(out, record));
-                    out.flush();
-                    if (records.endOfStream()) {
-                        return ExitCode.OK;
+                    if (printNext(reader, reader.next()).endOfStream()) {
+                        return;
                     }
                 } catch (CompletionException e) {
-                    if (!(Futures.cause(e) instanceof StreamException problem) || !worthWaiting(problem.advice())) {
+                    if (!(Futures.cause(e) instanceof StreamException problem) || !isTransient(problem.advice())) {
                         throw e;
                     }
                     // A reader is kept if possible: a new one cannot tell that the metadata was restored meanwhile.
@@ -69,12 +169,12 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
                         reader.close();
                         reader = null;
                     }
-                    if (!interrupted) {
-                        interrupted = true;
+                    if (!disconnected) {
+                        disconnected = true;
                         System.err.println(problem.getMessage() + "; waiting for it to come back");
                     }
                     new CompletableFuture<@Nullable Void>()
-                            .completeOnTimeout(null, RETRY_MILLIS, TimeUnit.MILLISECONDS)
+                            .completeOnTimeout(null, RETRY_BACKOFF_MILLIS, TimeUnit.MILLISECONDS)
                             .join();
                 }
             }
@@ -85,17 +185,7 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
         }
     }
 
-    /** Keeps the first stream that the name resolves to: an offset means nothing in a later stream of that name. */
-    private Supplier<LogStream> resolvedOnce(Namespace namespace) {
-        AtomicReference<@Nullable LogStream> resolved = new AtomicReference<>();
-        return () -> {
-            LogStream stream = Objects.requireNonNullElseGet(resolved.get(), () -> open(namespace));
-            resolved.set(stream);
-            return stream;
-        };
-    }
-
-    private static boolean worthWaiting(Advice advice) {
+    private static boolean isTransient(Advice advice) {
         return advice == Advice.RETRY || advice == Advice.RETRY_ELSEWHERE || advice == Advice.REOPEN;
     }
 }

@@ -13,14 +13,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream read}: what is there now. */
+/** {@code daybook stream read}: prints the records up to the current tail. */
 @Command(
         name = "read",
-        description = "Prints the records of a stream up to its present tail, one per line.",
+        description = "Prints the records of a stream up to its current tail, one per line.",
         footer = {
             "",
             "Example: daybook stream read numbers --from 1000 --count 10",
-            "         daybook stream read numbers --from -10m --format json"
+            "         daybook stream read numbers --from -10m --format json",
+            "         daybook stream read orders --cursor billing --count 100 --format ndjson"
         })
 final class StreamRead extends StreamPrinter {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
@@ -28,14 +29,16 @@ final class StreamRead extends StreamPrinter {
     @Option(
             names = {"--from", "--at"},
             paramLabel = "POSITION",
-            defaultValue = "head",
             description = Converters.POSITIONS + " (default head)")
-    private ReadPosition from = new ReadPosition(StartPosition.head(), false);
+    private @Nullable ReadPosition from;
 
-    @Option(names = "--count", paramLabel = "N", description = "stop after so many records")
+    @Option(
+            names = {"--count", "--limit"},
+            paramLabel = "N",
+            description = "stop after N records")
     private @Nullable Long count;
 
-    @Option(names = "--follow", description = "go on with what is appended from now on, as 'tail' does")
+    @Option(names = "--follow", description = "continue with new records, as 'tail' does")
     private boolean follow;
 
     @Override
@@ -50,35 +53,41 @@ final class StreamRead extends StreamPrinter {
     }
 
     @Override
-    void prepare(Connection connection) {
-        from = from.corrected(connection);
+    @Nullable
+    ReadPosition from() {
+        return from;
     }
 
     @Override
-    int run(Namespace namespace) {
+    StartPosition defaultStart() {
+        return StartPosition.head();
+    }
+
+    @Override
+    void print(Namespace namespace, StartPosition start) {
         if (follow) {
-            return follow(namespace, from.start());
+            follow(namespace, start);
+            return;
         }
-        LogStream stream = namespace.open(name()).join();
+        LogStream stream = stream(namespace);
         long tail;
         try {
             tail = stream.tail().join();
         } catch (CompletionException unknownTail) {
             // The last segment is unreadable, but those before it may be intact.
             if (Futures.cause(unknownTail) instanceof StreamException.Unavailable
-                    && printBeforeFailure(stream, unknownTail)) {
-                return ExitCode.OK;
+                    && printBeforeFailure(stream, start, unknownTail)) {
+                return;
             }
             throw unknownTail;
         }
-        printUpTo(stream, tail, true);
-        return ExitCode.OK;
+        printUpTo(stream, start, tail, true);
     }
 
     /** Prints what is readable without knowing the tail. Returns whether that was all that --count asked for. */
-    private boolean printBeforeFailure(LogStream stream, CompletionException unknownTail) {
+    private boolean printBeforeFailure(LogStream stream, StartPosition start, CompletionException unknownTail) {
         try {
-            return printUpTo(stream, Long.MAX_VALUE, false);
+            return printUpTo(stream, start, Long.MAX_VALUE, false);
         } catch (CompletionException unreadable) {
             unknownTail.addSuppressed(unreadable);
             return false;
@@ -86,22 +95,17 @@ final class StreamRead extends StreamPrinter {
     }
 
     /** Returns false if no record arrived in time and {@code keepWaiting} is false. */
-    private boolean printUpTo(LogStream stream, long tail, boolean keepWaiting) {
-        Results out = new Results(System.out);
-        try (StreamReader reader = stream.openReader(from.start()).join()) {
+    private boolean printUpTo(LogStream stream, StartPosition start, long tail, boolean keepWaiting) {
+        try (StreamReader reader = stream.openReader(start).join()) {
             long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;
             while (reader.offset() < end) {
                 int most = (int) Math.min(10_000, end - reader.offset());
-                Records records = reader.next(most, 4 << 20, READ_TIMEOUT).join();
+                Records records = printNext(reader, reader.next(most, 4 << 20, READ_TIMEOUT));
                 if (records.isEmpty() && !keepWaiting) {
                     return false;
                 }
-                records.forEach(record -> print(out, record));
-                out.flush(); // the next read may have to wait
             }
             return true;
-        } finally {
-            out.flush(); // also after a failure: the records before it are good
         }
     }
 }

@@ -2,30 +2,36 @@ package io.daybook.cli;
 
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.StartPosition;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream tail}: what comes. */
+/** {@code daybook stream tail}: follows a stream. */
 @Command(
         name = "tail",
-        description =
-                "Prints what is appended to a stream from now on, until it is interrupted or the stream is sealed.",
-        footer = {"", "Example: daybook stream tail numbers --from head"})
+        description = "Prints records as they are appended, until it is interrupted or the stream is sealed.",
+        footer = {
+            "",
+            "Example: daybook stream tail numbers -n 10",
+            "         daybook stream tail orders --cursor billing --from head --format ndjson"
+        })
 final class StreamTail extends StreamPrinter {
-    @Option(
-            names = "--from",
-            paramLabel = "POSITION",
-            defaultValue = "tail",
-            description = Converters.POSITIONS + " (default tail)")
-    private ReadPosition from = new ReadPosition(StartPosition.tail(), false);
+    @Option(names = "--from", paramLabel = "POSITION", description = Converters.POSITIONS + " (default tail)")
+    private @Nullable ReadPosition from;
 
     @Override
-    void prepare(Connection connection) {
-        from = from.corrected(connection);
+    @Nullable
+    ReadPosition from() {
+        return from;
     }
 
     @Override
-    int run(Namespace namespace) {
-        return follow(namespace, from.start());
+    StartPosition defaultStart() {
+        return StartPosition.tail();
+    }
+
+    @Override
+    void print(Namespace namespace, StartPosition start) {
+        follow(namespace, start);
     }
 }

@@ -1,0 +1,52 @@
+package io.daybook.benchmarks.commit;
+
+import io.daybook.base.time.SystemClock;
+import java.io.IOException;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+
+/** The baseline of a commit: sequential writes to one ephemeral node, through ZooKeeper's own blocking client. */
+public final class BareZooKeeper implements AutoCloseable {
+    private static final int SESSION_TIMEOUT_MILLIS = 30_000;
+
+    /** About the size of a cursor's node. */
+    private static final int DATA_BYTES = 80;
+
+    private final ZooKeeper client;
+    private final String servers;
+
+    /** @param servers a ZooKeeper connect string */
+    public BareZooKeeper(String servers) throws IOException {
+        this.servers = servers;
+        this.client = new ZooKeeper(servers, SESSION_TIMEOUT_MILLIS, event -> {});
+    }
+
+    /** Writes {@code count} times, waiting for each response, and returns the writes per second. */
+    public double writesPerSecond(int count) throws IOException, InterruptedException {
+        byte[] data = new byte[DATA_BYTES];
+        try {
+            String path = client.create(
+                    "/daybook-bench-", data, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL_SEQUENTIAL);
+            long started = SystemClock.INSTANCE.nanos();
+            for (int version = 0; version < count; version++) {
+                client.setData(path, data, version);
+            }
+            return count * 1e9 / (SystemClock.INSTANCE.nanos() - started);
+        } catch (KeeperException failure) {
+            throw new IOException(
+                    "cannot write to ZooKeeper at %s without credentials: %s".formatted(servers, failure.getMessage()),
+                    failure);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try {
+            client.close();
+        } catch (InterruptedException interrupted) {
+            throw new IOException("interrupted while closing the connection to ZooKeeper", interrupted);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.daybook.namespace;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** How failures of background commits reach the application. A real cursor fails only after a 30 s outage. */
+class CommitterTest {
+    private static final StreamException OUTAGE =
+            new StreamException.Unavailable(StreamException.Outcome.UNKNOWN, "outage", null);
+
+    private final FailingCursor cursor = new FailingCursor();
+    private final Committer committer = new Committer(cursor, ConsumerOptions.DEFAULT);
+
+    @Test
+    void aFailureIsThrownOnceByTheNextCall() {
+        cursor.failure = OUTAGE;
+        committer.commitInBackground(1).cancel(false);
+
+        assertThatThrownBy(committer::check).isSameAs(OUTAGE);
+        assertThatCode(committer::check).doesNotThrowAnyException();
+    }
+
+    @Test
+    void aLaterCommitSupersedesAFailure() {
+        cursor.failure = OUTAGE;
+        committer.commitInBackground(1);
+        cursor.failure = null;
+        committer.commitInBackground(2);
+
+        assertThatCode(committer::check).doesNotThrowAnyException();
+    }
+
+    @Test
+    void closeDoesNotThrowWhatACommitHasJustThrown() {
+        cursor.failure = OUTAGE;
+        committer.commitInBackground(1);
+
+        assertThatThrownBy(() -> committer.commit(2)).isSameAs(OUTAGE);
+        assertThatCode(committer::close).doesNotThrowAnyException();
+    }
+
+    private static final class FailingCursor implements StreamCursor {
+        private @Nullable StreamException failure;
+        private long offset;
+
+        @Override
+        public String name() {
+            return "c";
+        }
+
+        @Override
+        public long offset() {
+            return offset;
+        }
+
+        @Override
+        public CompletableFuture<Void> commit(long next) {
+            if (failure != null) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            offset = next;
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @Override
+        public CompletableFuture<Void> reset(long next) {
+            return commit(next);
+        }
+
+        @Override
+        public CompletableFuture<Void> release() {
+            return commit(offset);
+        }
+    }
+}
