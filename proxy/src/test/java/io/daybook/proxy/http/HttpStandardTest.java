@@ -16,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -207,7 +208,23 @@ class HttpStandardTest {
         assertProblem(wrong, 405, "DELETE");
         assertThat(header(wrong, "Allow")).isEqualTo("POST, GET, HEAD, OPTIONS");
         assertThat(header(send("OPTIONS", "abc/records", ""), "Allow")).isEqualTo(header(wrong, "Allow"));
+        assertProblem(send("PROPFIND", "abc", ""), 501, "UNSUPPORTED");
         assertProblem(send("TRACE", "abc", ""), 501, "UNSUPPORTED");
+    }
+
+    @Test
+    void theServersOwnErrorsAreProblemsToo() throws Exception {
+        String post = "POST /v1/streams/abc/records HTTP/1.1";
+        String text = "Content-Type: text/plain\r\n";
+
+        assertThat(List.of(
+                        raw("GET /v1/streams/%zz HTTP/1.1", "", ""),
+                        raw(post, text + "Expect: a-miracle\r\nContent-Length: 1\r\n", "x"),
+                        raw(post, text + "Transfer-Encoding: chunked\r\n", "1\r\nx\r\nnonsense\r\n"),
+                        raw(post, text + "Transfer-Encoding: gzip, chunked\r\n", "3\r\n\u001f\u008b\b\r\n0\r\n\r\n")))
+                .allSatisfy(response ->
+                        assertThat(response).matches("(?s)HTTP/1.1 (400|417) .*application/problem\\+json.*"));
+        assertThat(get("abc").body()).contains("\"tail\":3");
     }
 
     @Test

@@ -89,7 +89,7 @@ public final class ProxyServer implements AutoCloseable {
                 .maxNumConnections(CONNECTIONS_MAX)
                 .gracefulShutdownTimeout(QUIET, ENDING_MAX) // for requests that are being answered
                 .disableServerHeader()
-                .errorHandler((context, cause) -> Problems.of(cause))
+                .errorHandler(Problems.HANDLER)
                 .serviceUnder(
                         "/",
                         RequestMemory.decorator(memory.requests(), (context, throttled) -> throttled)
@@ -189,10 +189,10 @@ public final class ProxyServer implements AutoCloseable {
         serving = now;
         StreamService service = new StreamService(now, proxies);
         grpc.serve(service);
-        api = new HttpApi(now, gate, links);
+        api = new HttpApi(service, gate);
         ProxyAdmin operators = admin;
         if (operators != null) {
-            operators.serve(new HttpApi(now, Gate.OPEN, links));
+            operators.serve(new HttpApi(service, Gate.OPEN));
         }
     }
 
