@@ -1,0 +1,120 @@
+package io.daybook.proxy.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.proxy.proto.Cursor;
+import io.daybook.proxy.proto.CursorList;
+import io.daybook.proxy.proto.OwnedList;
+import io.daybook.proxy.proto.ReadResponse;
+import io.daybook.proxy.service.Page;
+import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.Records;
+import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Responses of every kind fit the 4 MiB that gRPC clients accept by default, and lose nothing. */
+class ResponseSizeTest {
+    private static final int CLIENT_LIMIT = (4 << 20) - 5;
+    private static final StreamId STREAM = new StreamId(1);
+
+    private static List<ReadRecord> records(long first, int count, LogRecord content) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> new ReadRecord(first + i, Long.MAX_VALUE, Long.MAX_VALUE, content))
+                .toList();
+    }
+
+    private static List<ReadResponse> split(Records records, long next) {
+        ReadResponses split = new ReadResponses(new Page(STREAM, records, next, next));
+        List<ReadResponse> responses = new ArrayList<>();
+        while (split.hasNext()) {
+            responses.add(split.next());
+        }
+        return responses;
+    }
+
+    @Test
+    void aPageIsSplitByItsEncodedSize() {
+        List<RecordHeader> headers = Collections.nCopies(200, new RecordHeader(new byte[1], new byte[0]));
+        Map<LogRecord, Integer> pages = Map.of(
+                LogRecord.of(new byte[1 << 10]), 4096,
+                LogRecord.of(new byte[1 << 20]), 4,
+                LogRecord.read(null, headers, null), 5000);
+
+        pages.forEach((content, count) -> {
+            List<ReadResponse> responses = split(new Records(records(0, count, content), true), count);
+
+            assertThat(responses.size()).isEqualTo(2);
+            long offset = 0;
+            for (ReadResponse response : responses) {
+                assertThat(response.getSerializedSize()).isLessThanOrEqualTo(CLIENT_LIMIT);
+                assertThat(response.getRecords(0).getOffset()).isEqualTo(offset);
+                offset += response.getRecordsCount();
+                assertThat(response.getNext()).isEqualTo(offset);
+                assertThat(response.getEnd()).isEqualTo(offset == count);
+            }
+            assertThat(offset).isEqualTo((long) count);
+        });
+    }
+
+    @Test
+    void aRecordThatCannotFitIsSentAlone() {
+        List<ReadRecord> records = new ArrayList<>(records(0, 1, LogRecord.of("small")));
+        records.addAll(records(1, 1, LogRecord.of(new byte[4 << 20])));
+        records.addAll(records(2, 1, LogRecord.of("small")));
+
+        assertThat(split(new Records(records, false), 3).stream().map(ReadResponse::getNext))
+                .containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void aGapIsReportedWithTheResponseThatPassesIt() {
+        LogRecord large = LogRecord.of(new byte[3 << 20]);
+        List<ReadRecord> records = new ArrayList<>(records(5, 2, large));
+        records.addAll(records(9, 1, LogRecord.of("small")));
+        List<Gap> gaps = List.of(new Gap(0, 5, Gap.Reason.TRUNCATED), new Gap(7, 9, Gap.Reason.LOST));
+
+        assertThat(split(new Records(records, false, gaps), 10).stream().map(ReadResponse::getGapsList))
+                .containsExactly(List.of(Messages.of(gaps.get(0))), List.of(Messages.of(gaps.get(1))));
+    }
+
+    @Test
+    void storedBatchesAreSplitToo() {
+        byte[] bytes = new byte[3 << 20];
+        List<StoredBatch> batches = List.of(new StoredBatch(0, 10, bytes), new StoredBatch(10, 10, bytes));
+
+        assertThat(split(new Records(List.of(), false, List.of(), batches), 20).stream()
+                        .map(ReadResponse::getNext))
+                .containsExactly(10L, 20L);
+    }
+
+    @Test
+    void longListsOfNamesArePaged() {
+        List<String> names = IntStream.range(10_000, 20_000)
+                .mapToObj(i -> i + "x".repeat(507))
+                .toList();
+        List<Cursor> cursors = names.stream()
+                .map(name -> Cursor.newBuilder().setName(name).build())
+                .toList();
+
+        OwnedList owned = ProxyService.page(names, "");
+        OwnedList moreOwned = ProxyService.page(names, owned.getNext());
+        CursorList listed = CursorService.page(cursors, "");
+        CursorList moreListed = CursorService.page(cursors, listed.getNext());
+
+        assertThat(owned.getSerializedSize()).isLessThanOrEqualTo(CLIENT_LIMIT);
+        assertThat(listed.getSerializedSize()).isLessThanOrEqualTo(CLIENT_LIMIT);
+        assertThat(owned.getStreamsCount() + moreOwned.getStreamsCount()).isEqualTo(names.size());
+        assertThat(listed.getCursorsCount() + moreListed.getCursorsCount()).isEqualTo(names.size());
+        assertThat(moreOwned.getNext() + moreListed.getNext()).isEmpty();
+    }
+}
