@@ -196,6 +196,7 @@ class OperationsMatrixTest {
         REQUESTS.put("POST /orders%2Fnone/records", new Row(Permission.APPEND, false, none));
         REQUESTS.put("POST /orders%2Fnone:truncate", new Row(Permission.TRUNCATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:seal", new Row(Permission.OWN, false, none));
+        REQUESTS.put("POST /orders%2Fnone:ticket", new Row(Permission.READ, false, none));
         REQUESTS.put("PATCH /orders%2Fnone", new Row(Permission.CREATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:rename", new Row(Permission.DELETE, false, none));
         REQUESTS.put("GET /orders%2Fnone/records/0", new Row(Permission.READ, false, none));

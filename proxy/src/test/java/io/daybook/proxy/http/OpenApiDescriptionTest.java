@@ -169,6 +169,7 @@ class OpenApiDescriptionTest {
         call(Route.SEAL_STREAM, "/s:seal", "", 200);
         call(Route.READ_RECORDS, "/s/records", "", 200);
         call(Route.READ_RECORDS, "/s/records?from=0", "", 400);
+        call(Route.CREATE_TICKET, "/s:ticket", "", 200);
         call(Route.READ_RECORD, "/s/records/" + first, "", 200);
         String commit = "{\"offset\":%d,\"rewind\":true,\"takeOver\":true}".formatted(first + 1);
         call(Route.COMMIT_CURSOR, "/s/cursors/c", commit, 200);

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.namespace.Namespace;
@@ -16,9 +19,16 @@ import io.daybook.proxy.ProxyClient;
 import io.daybook.proxy.RunningProxies;
 import io.daybook.proxy.token.TestIssuer;
 import io.daybook.proxy.token.TestSigner;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,6 +40,8 @@ class ProxyAccessTest {
     private static final String APP = "https://app.example";
     private static final String RECORDS = "/v1/streams/orders/records";
     private static final TestSigner KEY = TestSigner.generate("secp256r1");
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private static TestIssuer issuer;
     private static RunningProxies proxies;
@@ -73,7 +85,19 @@ class ProxyAccessTest {
     }
 
     private static AggregatedHttpResponse send(RequestHeadersBuilder request) {
-        return WebClient.of(url.replace("http:", "h1c:")).blocking().execute(request.build());
+        // The JDK's client sends the path as it is, whereas Armeria's would decode %3A.
+        HttpRequest.Builder plain = HttpRequest.newBuilder(URI.create(url + request.path()))
+                .method(request.method().name(), BodyPublishers.noBody());
+        request.forEach((name, value) -> {
+            if (!name.startsWith(":")) {
+                plain.header(name.toString(), value);
+            }
+        });
+        HttpResponse<byte[]> response =
+                HTTP.sendAsync(plain.build(), BodyHandlers.ofByteArray()).join();
+        ResponseHeadersBuilder headers = ResponseHeaders.builder(response.statusCode());
+        response.headers().map().forEach(headers::add);
+        return AggregatedHttpResponse.of(headers.build(), HttpData.wrap(response.body()));
     }
 
     private static int status(AggregatedHttpResponse response) {
@@ -157,6 +181,32 @@ class ProxyAccessTest {
 
         assertThat(response.headers().get("vary")).contains("Origin");
         assertThat(response.headers().get("access-control-allow-origin")).isNull();
+    }
+
+    @Test
+    void aTicketInTheUrlReadsItsStreamAndNothingElse() {
+        String stream = "/v1/streams/eu%3Aorders%2Fnew";
+        send(authorized(HttpMethod.PUT, stream));
+        send(authorized(HttpMethod.POST, stream + ":seal"));
+        AggregatedHttpResponse issued = send(authorized(HttpMethod.POST, stream + ":ticket"));
+        assertThat(issued.headers().get("cache-control")).isEqualTo("no-store");
+        assertThat(issued.contentUtf8()).contains("\"expiresAt\":");
+        String query = "?ticket=" + issued.contentUtf8().replaceAll("(?s).*\"ticket\":\"([^\"]+).*", "$1");
+
+        AggregatedHttpResponse events = send(RequestHeaders.builder(HttpMethod.GET, stream + "/records" + query)
+                .add("accept", "text/event-stream")
+                .add("origin", APP));
+        assertThat(status(events)).isIn(200, 204);
+        assertThat(events.headers().get("access-control-allow-origin")).isEqualTo(APP);
+        assertThat(status(send(RequestHeaders.builder(HttpMethod.GET, RECORDS + query))))
+                .isEqualTo(403);
+        for (AggregatedHttpResponse refused : List.of(
+                send(RequestHeaders.builder(HttpMethod.DELETE, stream + query)),
+                send(RequestHeaders.builder(HttpMethod.POST, stream + ":ticket" + query)),
+                send(RequestHeaders.builder(HttpMethod.GET, stream + "/nothing" + query)))) {
+            assertThat(status(refused)).isBetween(400, 404);
+            assertThat(refused.contentUtf8()).doesNotContain("eyJ");
+        }
     }
 
     @Test

@@ -163,6 +163,7 @@ public final class HttpApi implements HttpService {
             case APPEND_RECORDS -> records.append(exchange, body);
             case READ_RECORDS -> records.read(exchange);
             case READ_RECORD -> records.readOne(exchange);
+            case CREATE_TICKET -> records.ticket(exchange);
             case LIST_CURSORS -> cursors.list(exchange);
             case DESCRIBE_CURSOR -> cursors.describe(exchange);
             case COMMIT_CURSOR -> cursors.commit(exchange, body);

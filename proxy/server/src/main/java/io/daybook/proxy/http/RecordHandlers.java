@@ -38,6 +38,21 @@ final class RecordHandlers {
         this.service = service;
     }
 
+    CompletableFuture<HttpResponse> ticket(Exchange exchange) {
+        return service.reads()
+                .ticket(exchange.caller(), exchange.streamName())
+                .thenApply(ticket -> JsonResponses.ok(out -> {
+                    out.writeStartObject();
+                    out.writeStringField(
+                            "ticket",
+                            ticket.map(issued -> issued.text().reveal()).orElse(""));
+                    if (ticket.isPresent()) {
+                        out.writeNumberField("expiresAt", ticket.get().expiresMillis());
+                    }
+                    out.writeEndObject();
+                }));
+    }
+
     CompletableFuture<HttpResponse> append(Exchange exchange, byte[] body) {
         AppendBody append = AppendBody.parse(exchange.requestType(), body, exchange.query());
         return service.writes()

@@ -88,6 +88,7 @@ public enum Route {
             List.of(ID),
             List.of(),
             List.of(JSON, BINARY)),
+    CREATE_TICKET("POST", "/v1/streams/{stream}:ticket", "ticket", Action.READ, List.of(), List.of(), List.of(JSON)),
     LIST_CURSORS(
             "GET", "/v1/streams/{stream}/cursors", "cursors", Action.CURSOR, List.of(ID), List.of(), List.of(JSON)),
     DESCRIBE_CURSOR(

@@ -5,9 +5,9 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.proxy.access.Callers;
 import io.daybook.proxy.access.Gate;
 import io.daybook.proxy.http.Problems;
+import io.daybook.proxy.transport.RequestCallers;
 import io.daybook.stream.StreamException;
 import java.util.concurrent.CompletableFuture;
 
@@ -26,7 +26,7 @@ final class CredentialFilter implements DecoratingHttpServiceFunction {
         }
         CompletableFuture<Void> keys;
         try {
-            keys = gate.awaitKeys(Callers.authorization(context));
+            keys = gate.awaitKeys(RequestCallers.authorization(context));
         } catch (StreamException.Invalid ambiguous) {
             return Problems.of(ambiguous);
         }

@@ -1,7 +1,9 @@
 package io.daybook.proxy.service;
 
 import io.daybook.proxy.access.Admission;
+import io.daybook.proxy.access.Ticket;
 import io.daybook.stream.StreamException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +71,11 @@ public final class Caller implements AutoCloseable {
         if (admission != null) {
             admission.demand(action.demands(stream));
         }
+    }
+
+    /** Returns a ticket for reading {@code stream}, or nothing if the port has no authentication. */
+    Optional<Ticket> ticket(String stream) {
+        return admission == null ? Optional.empty() : Optional.of(admission.issueTicket(stream));
     }
 
     String quotaName() {

@@ -1,11 +1,13 @@
 package io.daybook.proxy.service;
 
+import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.StartPosition;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
@@ -35,6 +37,15 @@ public final class ReadOperations {
             ServiceLimits.checkWait(query.maxWait());
             return open(stream).thenCompose(found -> new PageReader(found, query, memory, serving, cleanup).read());
         });
+    }
+
+    /**
+     * Issues a ticket with which the caller can read the stream of this name, whether it exists yet or not. The result
+     * is empty if authentication is off.
+     */
+    public CompletableFuture<Optional<Ticket>> ticket(Caller caller, String stream) {
+        return dispatcher.run(
+                caller, Action.READ, stream, cleanup -> CompletableFuture.completedFuture(caller.ticket(stream)));
     }
 
     /**

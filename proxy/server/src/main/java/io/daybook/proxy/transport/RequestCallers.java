@@ -1,11 +1,15 @@
 package io.daybook.proxy.transport;
 
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.proxy.access.Callers;
 import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.wire.ProxyTls;
 import io.daybook.stream.StreamException;
+import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the {@link Caller} of an HTTP request or gRPC call. */
 public final class RequestCallers {
@@ -20,8 +24,29 @@ public final class RequestCallers {
      */
     public static Caller admit(Gate gate, ServiceRequestContext request, Consumer<StreamException> end) {
         String address = request.remoteAddress().getAddress().getHostAddress();
-        return gate.guards()
-                ? Caller.authenticated(Callers.admit(gate, request, end), address)
-                : Caller.unrestricted(address);
+        if (!gate.guards()) {
+            return Caller.unrestricted(address);
+        }
+        return Caller.authenticated(
+                gate.admit(authorization(request), ProxyTls.certified(request.sslSession()), address, end), address);
+    }
+
+    /**
+     * Returns the request's credential in the form of an Authorization header: that header, the query parameter {@code
+     * ticket}, or null.
+     *
+     * @throws StreamException.Invalid if the request has more than one
+     */
+    public static @Nullable String authorization(ServiceRequestContext request) {
+        List<String> headers = request.request().headers().getAll(HttpHeaderNames.AUTHORIZATION);
+        List<String> tickets = request.query() == null ? List.of() : request.queryParams("ticket");
+        if (headers.size() + tickets.size() > 1) {
+            throw new StreamException.Invalid(
+                    "the request has several credentials; send one Authorization header or one ticket");
+        }
+        if (!tickets.isEmpty()) {
+            return Ticket.SCHEME + " " + tickets.get(0);
+        }
+        return headers.isEmpty() ? null : headers.get(0);
     }
 }
