@@ -21,6 +21,7 @@ import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestMemory;
+import io.daybook.proxy.transport.WriteTracker;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -137,8 +138,11 @@ public final class GrpcApi {
             // The limit applies to each message of a session, not to their sum.
             context.setMaxRequestLength(0);
         }
-        return next.serve(
+        HttpResponse response = next.serve(
                 context, type == MethodDescriptor.MethodType.UNARY ? Deadlines.withDefault(context, request) : request);
+        return type == MethodDescriptor.MethodType.SERVER_STREAMING
+                ? WriteTracker.of(context).track(response)
+                : response;
     }
 
     /** A session may have earlier requests in flight, so the outcome of its failure is unknown. */

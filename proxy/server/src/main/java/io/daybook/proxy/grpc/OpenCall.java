@@ -1,10 +1,12 @@
 package io.daybook.proxy.grpc;
 
+import com.google.protobuf.MessageLite;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.proxy.access.Gate;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestCallers;
+import io.daybook.proxy.transport.RequestMemory;
 import io.daybook.stream.StreamException;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -57,6 +59,7 @@ final class OpenCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         return new SimpleForwardingServerCallListener<>(handler.startCall(this, headers)) {
             @Override
             public void onMessage(Q message) {
+                charge((MessageLite) message);
                 if (!ended) {
                     super.onMessage(message);
                 }
@@ -79,6 +82,16 @@ final class OpenCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
                 finish();
             }
         };
+    }
+
+    /** Replaces the charge for the bytes that have arrived. In a session, its {@link ResponseQueue} takes over. */
+    private void charge(MessageLite message) {
+        boolean session = !getMethodDescriptor().getType().clientSendsOneMessage();
+        try {
+            RequestMemory.set(context, session ? 0 : message.getSerializedSize());
+        } catch (StreamException.Throttled overloaded) {
+            fail(overloaded);
+        }
     }
 
     StreamService service() {

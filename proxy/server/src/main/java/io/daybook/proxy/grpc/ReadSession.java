@@ -6,6 +6,8 @@ import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.transport.StalledClients;
+import io.daybook.proxy.transport.WriteTracker;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +19,7 @@ final class ReadSession {
     private final OpenCall<?, ?> call = OpenCall.current();
     private final ServerCallStreamObserver<ReadResponse> client;
     private final ResponseMemory memory = ReadResponses.memory(call);
+    private final WriteTracker writes = WriteTracker.of(call.context());
     private @Nullable LiveReader reader;
 
     /** The rest of the page that is being sent; null while the next page is being read. */
@@ -29,6 +32,7 @@ final class ReadSession {
     static void start(ReadRequest request, StreamObserver<ReadResponse> client) {
         ReadSession session = new ReadSession(client);
         session.client.setOnReadyHandler(session::proceed);
+        session.writes.onWritten(session::onWritten);
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
         session.whenDone(
                 CallResults.start(
@@ -46,7 +50,15 @@ final class ReadSession {
 
     private void onPage(Page page) {
         unsent = new ReadResponses(page);
+        StalledClients.watch(call.context(), memory.reservation());
         proceed();
+    }
+
+    private void onWritten() {
+        if (unsent != null) {
+            StalledClients.watch(call.context(), memory.reservation());
+            proceed();
+        }
     }
 
     private void proceed() {
@@ -55,8 +67,11 @@ final class ReadSession {
                 client.onNext(unsent.next());
             } else if (reader.isFinished()) {
                 client.onCompleted();
+            } else if (writes.isWriting()) {
+                return;
             } else {
                 unsent = null;
+                memory.reservation().release();
                 whenDone(reader.next(), this::onPage);
             }
         }

@@ -1,5 +1,7 @@
 package io.daybook.proxy.grpc;
 
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.transport.RequestMemory;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
@@ -8,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The flow control of a session: sends responses in the order of their requests, and reads the next request only while
- * few enough are in flight and the client reads its responses. The first failure ends the call.
+ * few enough are in flight and the client reads its responses. While memory for requests is scarce, only one is in
+ * flight. The first failure ends the call.
  *
  * <p>Thread safety: belongs to the event loop of the call. A message that is sent from that loop would overtake those
  * that other threads have sent.
@@ -22,6 +25,7 @@ final class ResponseQueue<A> {
     private final int requestsMax;
     private final long bytesMax;
     private final ArrayDeque<InFlight<A>> inFlight = new ArrayDeque<>();
+    private final Reservation memory;
     private long inFlightBytes;
     private int unread;
     private boolean requested;
@@ -35,6 +39,8 @@ final class ResponseQueue<A> {
         this.client = (ServerCallStreamObserver<A>) client;
         this.requestsMax = requestsMax;
         this.bytesMax = bytesMax;
+        this.memory = call.service().memory().requests().newReservation();
+        call.onEnd(memory::close);
         this.client.disableAutoRequest();
         this.client.setOnReadyHandler(() -> {
             unread = 0;
@@ -48,6 +54,7 @@ final class ResponseQueue<A> {
         requested = false;
         inFlight.add(new InFlight<>(response, bytes));
         inFlightBytes += bytes;
+        memory.resize(RequestMemory.COPIES * inFlightBytes);
         sendWhenDone(response);
         requestNext();
     }
@@ -70,6 +77,7 @@ final class ResponseQueue<A> {
                 && inFlight.element().response().isDone()) {
             InFlight<A> done = inFlight.remove();
             inFlightBytes -= done.bytes();
+            memory.resize(RequestMemory.COPIES * inFlightBytes);
             done.response().whenComplete(this::send);
         }
         if (!call.hasEnded() && inFlight.isEmpty() && last != null && last.isDone()) {
@@ -94,7 +102,10 @@ final class ResponseQueue<A> {
     }
 
     private void requestNext() {
-        boolean full = inFlight.size() >= requestsMax || inFlightBytes >= bytesMax || unread >= UNREAD_MAX;
+        boolean full = inFlight.size() >= requestsMax
+                || inFlightBytes >= bytesMax
+                || unread >= UNREAD_MAX
+                || (!inFlight.isEmpty() && memory.budget().isScarce());
         if (!requested && !full && !call.hasEnded()) {
             requested = true;
             client.request(1);

@@ -1,8 +1,13 @@
 package io.daybook.proxy.transport;
 
 import com.linecorp.armeria.common.ExchangeType;
+import com.linecorp.armeria.common.FilteredHttpRequest;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.stream.StreamMessage;
+import com.linecorp.armeria.common.stream.SubscriptionOption;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.RoutingContext;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -11,7 +16,11 @@ import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.stream.StreamException;
 import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.reactivestreams.Publisher;
 
 /**
  * Charges the body of one request to the budget for requests, as it arrives and until the response is written. A request
@@ -23,7 +32,7 @@ public final class RequestMemory {
     private static final AttributeKey<RequestMemory> KEY = AttributeKey.valueOf(RequestMemory.class, "memory");
 
     /** A body is in memory together with the records that are decoded from it. */
-    private static final int COPIES = 2;
+    public static final int COPIES = 2;
 
     /** Requests up to this size, such as commits and commands, are served also while the budget is exhausted. */
     private static final int FREE_BYTES = 4 << 10;
@@ -50,10 +59,9 @@ public final class RequestMemory {
                 RequestMemory memory = new RequestMemory(context, budget.newReservation());
                 context.setAttr(KEY, memory);
                 context.log().whenComplete().thenRun(memory.reservation::close);
-                HttpRequest charged = request.peekData(data -> memory.onData(data.length(), rejection));
                 request.whenComplete().thenRun(memory.reservation::clientDone);
                 // Not context.updateRequest(), which would replace the raw path with the normalized one.
-                return unwrap().serve(context, charged);
+                return unwrap().serve(context, memory.new ChargedRequest(request, rejection));
             }
 
             /** For other types, Armeria collects the whole body before it calls the service. */
@@ -64,11 +72,31 @@ public final class RequestMemory {
         };
     }
 
-    private void onData(int bytes, Rejection rejection) {
-        if (!tryResize(size + bytes)) {
-            throw rejection.translate(context, reservation.rejection());
+    private final class ChargedRequest extends FilteredHttpRequest {
+        private final Rejection rejection;
+
+        ChargedRequest(HttpRequest request, Rejection rejection) {
+            super(request, true);
+            this.rejection = rejection;
         }
-        StalledClients.watch(context, reservation);
+
+        @Override
+        protected HttpObject filter(HttpObject part) {
+            if (part instanceof HttpData data) {
+                if (!tryResize(size + data.length())) {
+                    throw rejection.translate(context, reservation.rejection());
+                }
+                StalledClients.watch(context, reservation);
+            }
+            return part;
+        }
+
+        /** The inherited method would collect the whole body first, and filter it afterwards. */
+        @Override
+        public CompletableFuture<List<HttpObject>> collect(EventExecutor executor, SubscriptionOption... options) {
+            Publisher<HttpObject> parts = subscriber -> subscribe(subscriber, executor);
+            return StreamMessage.of(parts).collect(executor, options);
+        }
     }
 
     private boolean tryResize(long bytes) {
