@@ -9,6 +9,7 @@ import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.proto.CursorsGrpc;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -89,6 +90,12 @@ class ProxyCursorTest {
         });
 
         assertThat(requests).extracting(CursorRequest::getOffset).containsExactly(1L, 100L);
+    }
+
+    @Test
+    void aStartPositionThatTheProxyIgnoresIsReported() {
+        assertThatThrownBy(() -> open(CursorOptions.DEFAULT.withStart(StartPosition.tail())))
+                .isInstanceOf(StreamException.Unsupported.class);
     }
 
     @Test

@@ -39,7 +39,7 @@ class ProxyWriterTest {
     private final OneStream stream = new OneStream();
     private final ScriptedProxy proxy = new ScriptedProxy(stream);
     private final IdleProducers idleProducers = new IdleProducers();
-    private final ProxyWriter writer = new ProxyWriter(proxy.pool(), idleProducers, INFO);
+    private final ProxyWriter writer = new ProxyWriter(proxy.pool(), idleProducers, INFO, false);
 
     @AfterEach
     void close() {
@@ -201,9 +201,16 @@ class ProxyWriterTest {
     }
 
     @Test
+    void anAppendInDoubtIsNotResentOnceTheStreamMayHaveForgottenItsProducer() {
+        stream.endings.add(new Ending(1, LOST, Duration.ofMinutes(5)));
+
+        assertThat(failure(append("a")).outcome()).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
     void successiveWritersShareOneProducer() {
         for (int i = 0; i < 5; i++) {
-            ProxyWriter next = new ProxyWriter(proxy.pool(), idleProducers, INFO);
+            ProxyWriter next = new ProxyWriter(proxy.pool(), idleProducers, INFO, false);
             assertThat(next.append(LogRecord.of("a")).join().firstOffset()).isEqualTo(i);
             next.close().join();
         }
@@ -216,7 +223,7 @@ class ProxyWriterTest {
     void theProducerOfAnAbortedWriterIsNotReused() {
         append("a").join();
         writer.abort();
-        new ProxyWriter(proxy.pool(), idleProducers, INFO)
+        new ProxyWriter(proxy.pool(), idleProducers, INFO, false)
                 .append(LogRecord.of("b"))
                 .join();
 
@@ -228,7 +235,7 @@ class ProxyWriterTest {
         append("a").join();
         writer.close().join();
         stream.endings.add(new Ending(0, new StreamException.SequenceGap(0, "restored"), Duration.ZERO));
-        new ProxyWriter(proxy.pool(), idleProducers, INFO)
+        new ProxyWriter(proxy.pool(), idleProducers, INFO, false)
                 .append(LogRecord.of("b"))
                 .join();
 

@@ -1,11 +1,13 @@
 package io.daybook.proxy.client;
 
-import com.linecorp.armeria.server.Server;
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.time.Clock;
 import io.grpc.BindableService;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -25,11 +27,14 @@ final class ScriptedProxy implements AutoCloseable {
     }
 
     ScriptedProxy(BindableService service, ProxyClientConfig config) {
-        server = Server.builder()
-                .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                .service(GrpcService.builder().addService(service).build())
-                .build();
-        server.start().join();
+        try {
+            server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                    .addService(service)
+                    .build()
+                    .start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         pool = new ProxyPool(List.of(address()), config, new Clock() {
             @Override
             public long nanos() {
@@ -44,7 +49,7 @@ final class ScriptedProxy implements AutoCloseable {
     }
 
     HostPort address() {
-        return new HostPort("127.0.0.1", server.activeLocalPort());
+        return new HostPort("127.0.0.1", server.getPort());
     }
 
     ProxyPool pool() {
@@ -61,12 +66,13 @@ final class ScriptedProxy implements AutoCloseable {
     }
 
     void stopServer() {
-        server.stop().join();
+        server.shutdownNow();
+        Awaiting.until("the server has stopped", server::isTerminated);
     }
 
     @Override
     public void close() {
         pool.close();
-        stopServer();
+        server.shutdownNow();
     }
 }

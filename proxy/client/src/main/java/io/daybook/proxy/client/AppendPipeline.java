@@ -18,6 +18,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,9 @@ final class AppendPipeline {
 
     /** With this many requests in flight, small appends wait to be batched. */
     private static final int IN_FLIGHT_MIN = 2;
+
+    /** A stream may forget a producer after five minutes, and would then store a resent request again. */
+    private static final long RESEND_WINDOW_NANOS = TimeUnit.MINUTES.toNanos(4);
 
     /** Receives the results. Only {@link #onProgress} and {@link #onBroken} may call the pipeline. */
     interface Listener {
@@ -247,7 +251,7 @@ final class AppendPipeline {
     }
 
     private void retryLater(StreamException failure, ProxyConnection proxy) {
-        if (retries.hasTimedOut()) {
+        if (retries.hasTimedOut() || isTooOldToResend()) {
             giveUp(failure);
             return;
         }
@@ -256,6 +260,10 @@ final class AppendPipeline {
             avoidedUrl = proxy.url();
         }
         reconnect = retries.retryLater(failure, () -> connect(pool.ownerOrAny(failure, avoidedUrl)));
+    }
+
+    private boolean isTooOldToResend() {
+        return inDoubt > 0 && pool.loop().clock().nanos() - inFlight.element().createdNanos() > RESEND_WINDOW_NANOS;
     }
 
     /**

@@ -78,6 +78,8 @@ final class ChannelSource {
                 .offloadExecutor(blockingWork)
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                // Also ends the handshake with a frozen process, whose kernel still accepts connections.
+                .keepAliveWithoutCalls(true)
                 .idleTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .flowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(Integer.MAX_VALUE)

@@ -5,7 +5,9 @@ import io.daybook.base.exec.Promise;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -119,6 +121,7 @@ final class ProxyCursor implements StreamCursor {
         return closed();
     }
 
+    @Override
     public CompletableFuture<Void> closed() {
         return loop.copyOf(ended);
     }
@@ -163,8 +166,10 @@ final class ProxyCursor implements StreamCursor {
                 .setCursor(name)
                 .setLease(options.lease().toMillis())
                 .setNotKept(!options.kept());
-        if (!opened.isDone()) {
-            request.setTakeOver(options.takeOver());
+        if (opened.isDone()) {
+            request.setResumeEpoch(leaseEpoch);
+        } else {
+            request.setTakeOver(options.takeOver()).setStart(Messages.of(options.start()));
         }
         session = new Session(pool.any());
         session.requests.onNext(request.build());
@@ -172,7 +177,14 @@ final class ProxyCursor implements StreamCursor {
 
     private void onHeld(CursorResponse response) {
         cancelSuperseded();
-        long epoch = NO_EPOCH;
+        long epoch = response.getLeaseEpoch();
+        if (epoch == NO_EPOCH && !opened.isDone() && !options.start().equals(StartPosition.head())) {
+            end(new StreamException.Unsupported(
+                    "the proxy is too old to create cursor '%s' at a start position, and may have created it at the oldest record; upgrade the proxy, or reset the cursor"
+                            .formatted(name),
+                    null));
+            return;
+        }
         if (opened.isDone() && epoch != leaseEpoch) {
             end(notResumable("the proxy is too old to resume it"));
             return;
@@ -338,6 +350,7 @@ final class ProxyCursor implements StreamCursor {
 
     private final class Session implements StreamObserver<CursorResponse> {
         private final ProxyConnection proxy;
+        private final String requestedName = stream.name();
         private final String token = pool.token().currentOrEmpty();
         private final long startedNanos = loop.clock().nanos();
         private final StreamObserver<CursorRequest> requests;
@@ -370,7 +383,7 @@ final class ProxyCursor implements StreamCursor {
         public void onError(Throwable thrown) {
             if (session == this) {
                 session = null;
-                boolean renamed = stream.followRename(thrown);
+                boolean renamed = stream.followRename(thrown, requestedName);
                 onSessionFailed(this, Failures.from(thrown), renamed);
             }
         }

@@ -178,6 +178,7 @@ public final class ProxyNamespace implements Namespace {
 
     /** Resolves the name once, so that every retry of {@code operation} means the same stream. */
     private <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
+        checkNotNull(name);
         return call(() -> lookUp(name, true).thenApply(this::handle).thenCompose(operation));
     }
 
@@ -193,6 +194,7 @@ public final class ProxyNamespace implements Namespace {
     }
 
     private CompletableFuture<LogStream> create(String name, CreateRequest.Builder builder) {
+        checkNotNull(name);
         return call(() -> {
             CreateRequest request =
                     builder.setStream(new StreamName(name).value()).build();
@@ -205,6 +207,7 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<LogStream> open(String name) {
+        checkNotNull(name);
         return call(() -> lookUp(name, true).thenApply(this::handle));
     }
 
@@ -254,6 +257,7 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamInfo> describe(String name) {
+        checkNotNull(name);
         return call(() -> info(name));
     }
 
@@ -283,6 +287,7 @@ public final class ProxyNamespace implements Namespace {
     /** The options do not apply: the proxy that owns the stream seals it. */
     @Override
     public CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
+        Objects.requireNonNull(options, "options must not be null");
         return withStream(name, stream -> stream.seal(options));
     }
 
@@ -317,6 +322,7 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
+        checkNotNull(name);
         return openCursor(() -> lookUp(name, true).thenApply(this::calls), cursor, options);
     }
 
@@ -343,24 +349,25 @@ public final class ProxyNamespace implements Namespace {
         return opened;
     }
 
-    /** The options do not apply: a proxy owns the stream, and accepts appends from any number of writers. */
+    /** The mode does not apply: a proxy owns the stream, and accepts appends from any number of writers. */
     @Override
     public CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options) {
+        checkNotNull(name);
         return openWriter(() -> info(name), options);
     }
 
     CompletableFuture<StreamWriter> openWriter(Supplier<CompletableFuture<StreamInfo>> stream, WriterOptions options) {
         Objects.requireNonNull(options, "options must not be null");
-        return call(() -> stream.get().thenApply(this::newWriter), StreamWriter::close);
+        return call(() -> stream.get().thenApply(info -> newWriter(info, options)), StreamWriter::close);
     }
 
-    private StreamWriter newWriter(StreamInfo info) {
+    private StreamWriter newWriter(StreamInfo info, WriterOptions options) {
         checkOpen();
         if (info.sealed()) {
             throw new StreamException.SealedStream(
                     "stream %s is sealed at offset %d".formatted(info.name(), info.tail()));
         }
-        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info);
+        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info, options.stopOnRefusal());
         writers.add(writer);
         writer.closed().whenComplete((ended, failure) -> writers.remove(writer));
         return writer;
@@ -373,6 +380,7 @@ public final class ProxyNamespace implements Namespace {
 
     @Override
     public CompletableFuture<StreamReader> openReader(String name, StartPosition start, ReaderOptions options) {
+        checkNotNull(name);
         return openReader(() -> lookUp(name, true).thenApply(this::calls), start, options);
     }
 
@@ -393,6 +401,10 @@ public final class ProxyNamespace implements Namespace {
         ProxyReader reader = new ProxyReader(pool, stream, start, options, readers::remove);
         readers.add(reader);
         return reader.open();
+    }
+
+    private static void checkNotNull(String name) {
+        Objects.requireNonNull(name, "the stream name must not be null");
     }
 
     private void checkOpen() {

@@ -306,6 +306,7 @@ final class ProxyReader implements StreamReader {
 
     private final class Session implements ClientResponseObserver<ReadRequest, ReadResponse> {
         private final ProxyConnection proxy;
+        private final String requestedName = stream.name();
         private @Nullable ClientCallStreamObserver<ReadRequest> call;
         private boolean responded;
         private long respondedNanos;
@@ -360,7 +361,7 @@ final class ProxyReader implements StreamReader {
                 retries.reset();
             }
             if (!endOfStream) {
-                boolean renamed = stream.followRename(thrown);
+                boolean renamed = stream.followRename(thrown, requestedName);
                 onFailure(Failures.from(thrown), renamed, proxy);
             }
         }

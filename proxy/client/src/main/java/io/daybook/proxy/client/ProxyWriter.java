@@ -13,6 +13,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
+import io.daybook.stream.record.OpenBatch;
 import io.daybook.stream.record.RecordFormat;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ final class ProxyWriter implements StreamWriter {
     private final StreamConfig config;
     private final long epoch;
     private final long queueBytesMax;
+    private final boolean stopOnRefusal;
     private final AppendPipeline pipeline;
     private final Promise<Void> ended;
 
@@ -64,13 +66,17 @@ final class ProxyWriter implements StreamWriter {
     private boolean sealing;
     private boolean stopped;
 
+    /** The first immediate refusal, if the writer stops on one. */
+    private volatile @Nullable StreamException stoppedBy;
+
     private volatile long committedTail;
     private volatile long assignedTail;
 
     /** Completes when {@code appends} appends have a result. */
     private record Flush(long appends, CompletableFuture<Void> done) {}
 
-    ProxyWriter(ProxyPool pool, IdleProducers idleProducers, StreamInfo info) {
+    ProxyWriter(ProxyPool pool, IdleProducers idleProducers, StreamInfo info, boolean stopOnRefusal) {
+        this.stopOnRefusal = stopOnRefusal;
         this.loop = pool.loop();
         this.metrics = pool.metrics();
         this.stream = new StreamCalls(pool, info.id(), info.name());
@@ -92,11 +98,21 @@ final class ProxyWriter implements StreamWriter {
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
         Objects.requireNonNull(options, "options must not be null");
         List<LogRecord> copy = List.copyOf(records);
+        StreamException earlier = stoppedBy;
+        if (earlier != null) {
+            return CompletableFuture.failedFuture(new StreamException.Closed(
+                    Outcome.NOT_APPLIED,
+                    "cannot append to stream %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append on a new writer"
+                            .formatted(stream.name(), earlier.getMessage())));
+        }
         long bytes;
         try {
             bytes = validate(copy);
             reserve(bytes, options.mayWait());
         } catch (StreamException rejected) {
+            if (stopOnRefusal) {
+                stoppedBy = rejected;
+            }
             return CompletableFuture.failedFuture(rejected);
         }
         boolean conditional = options.expectedOffset() != AppendOptions.ANY_OFFSET
@@ -133,7 +149,7 @@ final class ProxyWriter implements StreamWriter {
                                         .formatted(stream.name()));
             }
             queued += content + RECORD_OVERHEAD_BYTES;
-            encoded += content;
+            encoded += OpenBatch.sizeMax(record);
         }
         if (encoded > config.batchSizeMax().bytes()) {
             throw new StreamException.TooLarge(

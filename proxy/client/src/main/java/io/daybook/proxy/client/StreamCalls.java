@@ -32,6 +32,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.grpc.stub.StreamObserver;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -71,6 +72,14 @@ final class StreamCalls {
             name = next;
         }
         return !next.isEmpty();
+    }
+
+    /**
+     * Adopts a new name, and returns whether it differs from {@code requestedName}. Proxies of earlier releases report
+     * the current name with every NotFound, even if a cursor is what is missing.
+     */
+    boolean followRename(Throwable thrown, String requestedName) {
+        return followRename(thrown) && !name.equals(requestedName);
     }
 
     private <T> CompletableFuture<T> send(BiConsumer<ProxyConnection, StreamObserver<T>> call) {
@@ -230,15 +239,24 @@ final class StreamCalls {
     }
 
     CompletableFuture<List<CursorInfo>> cursors() {
-        return this.<CursorList>send((proxy, response) -> proxy.cursors().list(request(name), response))
-                .thenApply(list -> list.getCursorsList().stream()
-                        .map(cursor -> new CursorInfo(
-                                cursor.getName(),
-                                cursor.getOffset(),
-                                cursor.getHolder(),
-                                cursor.getKept(),
-                                cursor.getUpdated()))
-                        .toList());
+        return cursorsAfter("", new ArrayList<>());
+    }
+
+    private CompletableFuture<List<CursorInfo>> cursorsAfter(String after, List<CursorInfo> found) {
+        return this.<CursorList>send((proxy, response) -> proxy.cursors()
+                        .list(request(name).toBuilder().setAfterCursor(after).build(), response))
+                .thenCompose(page -> {
+                    page.getCursorsList()
+                            .forEach(cursor -> found.add(new CursorInfo(
+                                    cursor.getName(),
+                                    cursor.getOffset(),
+                                    cursor.getHolder(),
+                                    cursor.getKept(),
+                                    cursor.getUpdated())));
+                    return page.getNext().isEmpty()
+                            ? CompletableFuture.completedFuture(List.copyOf(found))
+                            : cursorsAfter(page.getNext(), found);
+                });
     }
 
     CompletableFuture<Boolean> deleteCursor(String cursor) {

@@ -6,25 +6,25 @@ import com.linecorp.armeria.common.CommonPools;
 import io.daybook.base.seam.HostPort;
 import java.time.Duration;
 
-/** The connections of this process to proxies. Unlike the library's own they last until the process has ended: one that is told to end still has to say who goes on. */
+/** Armeria connections to proxies. Unlike Armeria's default ones, they stay usable during JVM shutdown. */
 public final class Connections {
 
-    /** Each reader may leave so much lie; together they must not hold up what others send over the same connection. */
+    /** The plaintext connections that the whole process shares. */
     public static final ClientFactory ALL = builder().build();
 
     private Connections() {}
 
-    /** Connections of that kind, to be made otherwise in some way. */
+    /** The connection window is unlimited, so that a stalled call does not block the others. */
     static ClientFactoryBuilder builder() {
         return ClientFactory.builder()
                 .workerGroup(CommonPools.workerGroup(), false)
                 .idleTimeout(Duration.ofMinutes(1))
-                .pingInterval(Duration.ofSeconds(10)) // else a machine that vanished would not be missed
+                .pingInterval(Duration.ofSeconds(10))
                 .http2InitialStreamWindowSize(1 << 20)
                 .http2InitialConnectionWindowSize(Integer.MAX_VALUE);
     }
 
-    /** {@link HostPort#isInUrl}, for programs that know it by this name. */
+    /** An alias of {@link HostPort#isInUrl}. */
     public static boolean isAddress(String text) {
         return HostPort.isInUrl(text);
     }

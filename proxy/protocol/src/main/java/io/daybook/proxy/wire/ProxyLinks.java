@@ -16,7 +16,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this process reaches proxies: over which connections, and with which token. Safe from any thread.
+ * Armeria connections to proxies, with an optional token and TLS. Proxies use them to call each other. Thread-safe.
+ *
+ * <p>The Java client does not use this class, and does not bring Armeria. Applications that obtain it from the
+ * deprecated {@code ProxyClientConfig.links()} must depend on {@code armeria-grpc} or on {@code daybook-proxy}.
  *
  * @hidden
  */
@@ -25,13 +28,13 @@ public final class ProxyLinks implements AutoCloseable {
     private static final String PLAIN_SCHEME = "http://";
     private static final String TLS_SCHEME = "https://";
 
-    /** Without TLS or a token. */
+    /** Plaintext connections without a token. */
     public static final ProxyLinks PLAIN = plain(() -> null);
 
     private final ClientFactory factory;
     private final String scheme;
     private final Supplier<@Nullable Secret> token;
-    private final @Nullable ProxyTls tls; // ours alone, as the factory is then
+    private final @Nullable ProxyTls tls;
 
     private ProxyLinks(ClientFactory factory, @Nullable ProxyTls tls, Supplier<@Nullable Secret> token) {
         this.factory = factory;
@@ -40,29 +43,27 @@ public final class ProxyLinks implements AutoCloseable {
         this.tls = tls;
     }
 
-    /** Without TLS; {@code token} says what to send with each request, or null, and is asked each time. */
+    /** Returns plaintext connections. {@code token} is called for each request, and may return null. */
     public static ProxyLinks plain(Supplier<@Nullable Secret> token) {
         return new ProxyLinks(Connections.ALL, null, token);
     }
 
-    /** Over {@code tls}, which is closed with this. */
+    /** Returns connections that use {@code tls}, and take ownership of it. */
     public static ProxyLinks over(ProxyTls tls, Supplier<@Nullable Secret> token) {
         return new ProxyLinks(tls.protect(Connections.builder()).build(), tls, token);
     }
 
-    /** Whether {@code address} is the URL of a proxy. */
+    /** Returns whether {@code address} is the URL of a proxy. */
     public static boolean isUrl(String address) {
         return address.startsWith(PLAIN_SCHEME) || address.startsWith(TLS_SCHEME);
     }
 
-    /** The URL of the proxy at {@code address}, a host and a port. */
+    /** Returns the URL of the proxy at {@code address}, which is a host and a port. */
     public String url(String address) {
         return scheme + address;
     }
 
-    /**
-     * Whether {@code url}, which a proxy has named, may be asked. One without TLS gets neither a token nor records of who uses TLS; and one of a proxy that does not know its own address may be none.
-     */
+    /** Returns whether {@code url} is well-formed and has this scheme. A TLS client never follows a plaintext URL. */
     public boolean reaches(String url) {
         try {
             return url.startsWith(scheme)
@@ -72,20 +73,20 @@ public final class ProxyLinks implements AutoCloseable {
         }
     }
 
-    /** Calls of the proxy at {@code url}. */
+    /** Returns a builder of gRPC stubs for the proxy at {@code url}. */
     public GrpcClientBuilder calls(String url) {
-        return GrpcClients.builder(checked(url)).factory(factory).decorator(this::introduce);
+        return GrpcClients.builder(checked(url)).factory(factory).decorator(this::addToken);
     }
 
-    /** Requests to the proxy at {@code url}. */
+    /** Returns an HTTP client for the proxy at {@code url}. */
     public WebClient web(String url) {
         return WebClient.builder(checked(url))
                 .factory(factory)
-                .decorator(this::introduce)
+                .decorator(this::addToken)
                 .build();
     }
 
-    /** Ends the connections, unless others use them, too; does not wait for that. */
+    /** Starts to close the connections, unless they are the shared plaintext ones. */
     @Override
     public void close() {
         if (tls != null) {
@@ -96,13 +97,12 @@ public final class ProxyLinks implements AutoCloseable {
     private String checked(String url) {
         if (!url.startsWith(scheme)) {
             throw new IllegalArgumentException(
-                    "%s is no address of a proxy that begins with %s".formatted(url, scheme));
+                    "%s is not the URL of a proxy: it must begin with %s".formatted(url, scheme));
         }
         return url;
     }
 
-    private HttpResponse introduce(HttpClient next, ClientRequestContext context, HttpRequest request)
-            throws Exception {
+    private HttpResponse addToken(HttpClient next, ClientRequestContext context, HttpRequest request) throws Exception {
         Secret known = token.get();
         if (known != null) {
             context.setAdditionalRequestHeader(HttpHeaderNames.AUTHORIZATION, "Bearer " + known.reveal());

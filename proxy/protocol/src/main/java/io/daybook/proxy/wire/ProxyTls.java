@@ -22,8 +22,8 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS between proxies and their clients. New connections use what the files hold then; those that exist stay as they
- * are. Safe from any thread.
+ * TLS for Armeria servers and connections. New connections use the current content of the files; existing ones are not
+ * affected. The Java client does not use this class. Thread-safe.
  *
  * @hidden
  */
@@ -52,12 +52,12 @@ public final class ProxyTls implements AutoCloseable {
         this.versions = oldVersions ? NEW_AND_OLD : NEW_ONLY;
     }
 
-    /** Reads the files, and goes on watching them. Fails with TlsException, which names the file. */
+    /** Reads the files and watches them for changes. Throws TlsException, which names the file. */
     public static ProxyTls open(TlsConfig files) {
         return new ProxyTls(TlsContexts.open(files, "proxy"), files.oldVersions());
     }
 
-    /** Has {@code server} speak TLS; {@code clients} says whether its callers show certificates. */
+    /** Enables TLS on {@code server}. {@code clients} says whether clients must present a certificate. */
     public void protect(ServerBuilder server, ClientAuth clients) {
         server.tlsEngineType(TlsEngineType.JDK)
                 .tlsProvider(
@@ -68,7 +68,7 @@ public final class ProxyTls implements AutoCloseable {
                                 .build());
     }
 
-    /** Has connections speak TLS. */
+    /** Enables TLS on outgoing connections. */
     public ClientFactoryBuilder protect(ClientFactoryBuilder connections) {
         return connections
                 .tlsEngineType(TlsEngineType.JDK)
@@ -81,7 +81,7 @@ public final class ProxyTls implements AutoCloseable {
         context.protocols(versions).trustManager(contexts.trust());
     }
 
-    /** Whom the certificate of a connection names; null if there is none, or it names nobody. */
+    /** Returns the identity in the peer's certificate, or null if there is none. */
     public static @Nullable Identity certified(@Nullable SSLSession session) {
         if (session == null) {
             return null;

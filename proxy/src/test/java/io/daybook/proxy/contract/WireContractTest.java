@@ -1,4 +1,4 @@
-package io.daybook.proxy;
+package io.daybook.proxy.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +15,6 @@ import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.proto.TruncateRequest;
-import io.daybook.proxy.server.ProxyConfig;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
@@ -32,32 +31,18 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The same contract for a program that speaks HTTP and JSON, and one whose gRPC client was generated from the published file. */
-class ConformanceTest {
-    private static RunningProxies proxies;
-    private static String url;
+/** The core of the contract for applications without a Java client: plain HTTP, and gRPC stubs from the .proto file. */
+class WireContractTest {
+    private static final String URL = ClientKind.proxyUrl();
 
-    @BeforeAll
-    static void start() {
-        proxies = new RunningProxies();
-        url = proxies.start(ProxyConfig.DEFAULT);
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        proxies.close();
-    }
-
-    /** What a program can do; each call gives {@code ok} or the reason of its refusal. */
+    /** Each call returns {@code ok} or the code of its failure. */
     private interface Client {
         String create(String stream) throws Exception;
 
-        /** The first offset, or the reason why there is none. */
+        /** Returns the first offset or the code of the failure. */
         String append(String stream, List<String> texts, long expectedOffset, long sequence) throws Exception;
 
         List<String> read(String stream, long from) throws Exception;
@@ -74,7 +59,7 @@ class ConformanceTest {
 
         private HttpResponse<String> send(String method, String target, String json) throws Exception {
             return http.send(
-                    HttpRequest.newBuilder(URI.create(url + "/v1/streams/" + target))
+                    HttpRequest.newBuilder(URI.create(URL + "/v1/streams/" + target))
                             .header("Content-Type", "application/json")
                             .method(method, BodyPublishers.ofString(json))
                             .build(),
@@ -150,8 +135,8 @@ class ConformanceTest {
     private static final class OverGrpc implements Client {
         private static final Metadata.Key<Failure> FAILURE =
                 Metadata.Key.of("daybook-failure-bin", ProtoUtils.metadataMarshaller(Failure.getDefaultInstance()));
-        private final DataGrpc.DataBlockingStub data = GrpcClients.newClient(url, DataGrpc.DataBlockingStub.class);
-        private final AdminGrpc.AdminBlockingStub admin = GrpcClients.newClient(url, AdminGrpc.AdminBlockingStub.class);
+        private final DataGrpc.DataBlockingStub data = GrpcClients.newClient(URL, DataGrpc.DataBlockingStub.class);
+        private final AdminGrpc.AdminBlockingStub admin = GrpcClients.newClient(URL, AdminGrpc.AdminBlockingStub.class);
 
         private static String outcome(Runnable call) {
             try {
