@@ -295,6 +295,7 @@ class HttpStandardTest {
         assertThat(text("abc/records?cursor=c&minOffset=3")).isEqualTo("c\n");
 
         assertProblem(send("PUT", "abc/cursors/c", "{\"offset\":1}"), 400, "INVALID");
+        assertProblem(send("PUT", "abc/cursors/c", "{\"offset\":4}"), 400, "OFFSET_BEYOND_TAIL");
         send("PUT", "abc/cursors/c", "{\"offset\":1,\"rewind\":true}");
         assertThat(get("abc/cursors").body()).startsWith("{\"cursors\":[{\"name\":\"c\",\"offset\":1,\"lag\":2,");
 

@@ -34,7 +34,10 @@ final class StartPositions {
         return switch (parameter) {
             case SINCE -> StartPosition.time(time(value));
             case LAST -> StartPosition.last(query.integer(parameter, 0));
-            case CURSOR -> StartPosition.cursor(value);
+            case CURSOR -> {
+                JsonInput.require(!value.isEmpty(), "query parameter 'cursor' is empty; name a cursor");
+                yield StartPosition.cursor(value);
+            }
             case FROM_TXID -> StartPosition.txid(query.integer(parameter, 0));
             default -> from(value);
         };

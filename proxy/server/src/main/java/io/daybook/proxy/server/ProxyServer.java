@@ -50,6 +50,7 @@ public final class ProxyServer implements AutoCloseable {
     private static final Duration HEADERS_MAX = Duration.ofSeconds(10);
     private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
     private static final Duration PING = Duration.ofSeconds(10); // whoever does not answer has gone
+    private static final Duration UPLOAD_RESET_DELAY = Duration.ofSeconds(1);
     private static final Duration QUIET = Duration.ofMillis(50);
     private static final Duration DRAINED_MAX = Duration.ofSeconds(20); // what is left then is given back
     private static final Duration ENDING_MAX = Duration.ofSeconds(2);
@@ -90,6 +91,8 @@ public final class ProxyServer implements AutoCloseable {
                 .gracefulShutdownTimeout(QUIET, ENDING_MAX) // for requests that are being answered
                 .disableServerHeader()
                 .errorHandler(Problems.HANDLER)
+                // The handler logs what is a bug. Armeria would also warn of oversized requests and the like.
+                .unloggedExceptionsReportInterval(Duration.ZERO)
                 .serviceUnder(
                         "/",
                         RequestMemory.decorator(memory.requests(), (context, throttled) -> throttled)
@@ -223,6 +226,8 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     private HttpResponse answer(ServiceRequestContext context, HttpRequest request) {
+        // An HTTP/2 client that is still uploading must see an early error before its stream is reset.
+        context.setRequestAutoAbortDelay(UPLOAD_RESET_DELAY);
         HttpApi known = api;
         return known == null ? Problems.of(notReady()) : known.serve(context, request);
     }

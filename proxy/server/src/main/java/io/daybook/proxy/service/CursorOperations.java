@@ -4,9 +4,11 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.owned.Serving;
 import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
@@ -20,6 +22,9 @@ import java.util.concurrent.TimeoutException;
 public final class CursorOperations {
     /** Short, so that a proxy that crashes during a single commit does not keep consumers waiting. */
     private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
+
+    /** How long a single commit waits for records that were just appended through another proxy. */
+    private static final Duration COMMIT_TAIL_WAIT = Duration.ofSeconds(1);
 
     /** How long a single commit waits for a live holder, which may be a single commit through another proxy. */
     private static final Duration LIVE_HOLDER_WAIT = Duration.ofSeconds(2);
@@ -100,7 +105,8 @@ public final class CursorOperations {
 
     /**
      * Moves a cursor without holding it, and creates it if it does not exist. Fails with CursorFenced while a consumer
-     * holds the cursor. If that consumer has crashed, the request waits for its lease to expire.
+     * holds the cursor. If that consumer has crashed, the request waits for its lease to expire. Fails with
+     * OffsetBeyondTail if the stream has not reached {@code offset}.
      *
      * @param reset whether the cursor may move back; otherwise that fails with Invalid
      * @param takeOver whether to fence a consumer that holds the cursor instead of failing
@@ -115,7 +121,8 @@ public final class CursorOperations {
                     .thenCompose(found -> commits.run(
                                     found.id() + "/" + cursor,
                                     cleanup,
-                                    () -> acquireBriefly(found, cursor, takeOver, cleanup)
+                                    () -> requireReached(found, offset, cleanup)
+                                            .thenCompose(reached -> acquireBriefly(found, cursor, takeOver, cleanup))
                                             .thenCompose(held -> moveAndRelease(held, offset, reset)))
                             .thenCompose(moved -> get(found, cursor)));
         });
@@ -146,6 +153,28 @@ public final class CursorOperations {
             acquired.thenAccept(StreamCursor::close);
         });
         return acquired;
+    }
+
+    /** A cursor beyond the tail could not be read from, and would skip the records that are appended next. */
+    private CompletableFuture<Void> requireReached(LogStream stream, long offset, Cleanup cleanup) {
+        return stream.tail().thenCompose(tail -> {
+            if (offset <= tail) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return stream.openReader(StartPosition.tail(), TailWait.BATCHES)
+                    .thenCompose(reader -> {
+                        cleanup.add(reader);
+                        return TailWait.await(reader, offset, COMMIT_TAIL_WAIT, loop);
+                    })
+                    .thenAccept(reached -> {
+                        if (!reached) {
+                            throw new StreamException.OffsetBeyondTail(
+                                    tail,
+                                    "cannot commit offset %d of stream %s: the tail is at %d"
+                                            .formatted(offset, stream.name(), tail));
+                        }
+                    });
+        });
     }
 
     /** The clock only chooses how long to wait. The cursor's lease decides whether its holder is gone. */
