@@ -10,13 +10,10 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.proxy.access.Gate;
-import io.daybook.proxy.owned.Serving;
-import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestCallers;
 import io.daybook.proxy.transport.RequestMemory;
-import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.StreamException;
 import io.netty.util.AttributeKey;
 import java.util.concurrent.CompletableFuture;
@@ -45,11 +42,6 @@ public final class HttpApi implements HttpService {
         this.streams = new StreamHandlers(service);
         this.records = new RecordHandlers(service);
         this.cursors = new CursorHandlers(service.cursors());
-    }
-
-    /** Creates the adapter with a service of its own. */
-    public HttpApi(Serving serving, Gate gate, ProxyLinks links) {
-        this(new StreamService(serving, new ProxyCalls(links)), gate);
     }
 
     /** Returns the metric label of a request, such as {@code POST records}, or {@code other} if it has no route. */
