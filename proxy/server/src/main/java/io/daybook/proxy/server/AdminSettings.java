@@ -8,23 +8,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a proxy answers operators: section {@code proxy.admin}.
+ * The settings of a proxy's admin port: section {@code proxy.admin}.
  *
- * @param bind where that server listens; port 0 takes any free one
- * @param folder holds the file {@code admin-token}, which is made when it is missing; null: nobody can change anything there
- * @param names further host names under which browsers and monitoring may call it
+ * @param bind the address to listen on; port 0 selects a free port
+ * @param folder the directory of the file {@code admin-token}, which is created if needed; null for a read-only port
+ * @param names additional host names that requests may use
  */
 public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> names) {
     private static final String LOOPBACK = "127.0.0.1";
 
-    /** On any free loopback port, to look at. */
+    /** Listens on a free loopback port, read-only. */
     public static final AdminSettings DEFAULT = new AdminSettings(new HostPort(LOOPBACK, 0), null);
 
     public AdminSettings {
         names = List.copyOf(names);
     }
 
-    /** Without further names. */
+    /** Creates settings without additional host names. */
     public AdminSettings(HostPort bind, @Nullable Path folder) {
         this(bind, folder, List.of());
     }
@@ -44,7 +44,7 @@ public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> n
         }
     }
 
-    /** With the token in {@code next}. */
+    /** Returns these settings with the admin token in the directory {@code next}. */
     public AdminSettings in(Path next) {
         return new AdminSettings(bind, next, names);
     }

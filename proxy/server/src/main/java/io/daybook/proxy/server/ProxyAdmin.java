@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What operators see of a proxy: health, meters, the console, and for its pages the streams, under the paths that they have on the proxy's own port. Whoever changes something there needs
- * the admin token; where callers of the proxy must show who they are, whoever reads records does, too.
+ * The admin port of a proxy: health checks, metrics, the console, and the HTTP API that the console's stream pages use.
+ * Changes need the admin token. If the proxy authenticates its callers, reading streams needs it too.
  */
 final class ProxyAdmin implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyAdmin.class);
@@ -59,10 +59,11 @@ final class ProxyAdmin implements AutoCloseable {
     }
 
     /**
-     * Listens.
+     * Binds the port.
      *
-     * @param host under which others know this machine
-     * @param cluster answers for bookies and ledgers, if the console is to show them; closed with this
+     * @param host the advertised host of the proxy
+     * @param cluster serves the console's pages about bookies and ledgers, or null; closed with this server
+     * @param guarded whether the proxy authenticates its callers
      */
     static ProxyAdmin open(
             AdminSettings settings, String host, Metrics meters, @Nullable ClusterApi cluster, boolean guarded) {
@@ -73,18 +74,18 @@ final class ProxyAdmin implements AutoCloseable {
         try {
             return folder == null ? null : AdminToken.in(folder, new SecureEntropy());
         } catch (IOException e) {
-            LOG.warn("nobody can change anything through the admin server, since it has no token: {}", e.getMessage());
+            LOG.warn("the admin server is read-only, because it has no token: {}", e.getMessage());
             return null;
         }
     }
 
-    /** Where others reach it. */
+    /** Returns the address under which others reach this port. */
     HostPort address() {
         HostPort bound = server.address();
         return ProxyConfig.ANY_HOST.contains(bound.host()) ? new HostPort(host, bound.port()) : bound;
     }
 
-    /** Answers for streams from now on. */
+    /** Starts to serve the paths below {@code /v1/}. */
     void serve(HttpApi api) {
         streams = api;
     }
@@ -95,8 +96,8 @@ final class ProxyAdmin implements AutoCloseable {
             return Problems.of(
                     HttpStatus.SERVICE_UNAVAILABLE, "UNAVAILABLE", "the proxy is starting; retry in a moment");
         }
-        boolean knows = token != null && token.isIn(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""));
-        return guarded && !knows
+        boolean authenticated = token != null && token.isIn(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""));
+        return guarded && !authenticated
                 ? Problems.of(
                         HttpStatus.UNAUTHORIZED,
                         "UNAUTHENTICATED",

@@ -39,7 +39,7 @@ public record ProxyConfig(
     private static final int PORT = 3180;
     static final Set<String> ANY_HOST = Set.of("0.0.0.0", "::", "[::]");
 
-    /** On any free loopback port. */
+    /** Listens on a free loopback port, without authentication or TLS. */
     public static final ProxyConfig DEFAULT = new ProxyConfig(
             new HostPort("127.0.0.1", 0),
             "127.0.0.1",
@@ -81,7 +81,7 @@ public record ProxyConfig(
         this(bind, advertised, Limits.idle(idleRelease));
     }
 
-    /** How long a stream stays with this proxy without an append. */
+    /** Returns how long the proxy keeps owning a stream without an append. */
     public Duration idleRelease() {
         return limits.idleRelease();
     }
@@ -101,7 +101,7 @@ public record ProxyConfig(
         if (!plaintext && !admin.bind().isLoopback()) {
             section.problem(
                     "admin.bind",
-                    "is %s, and operators are answered in clear; leave it at 127.0.0.1, or allow it with unsafe-plaintext"
+                    "is %s, but the admin port is plaintext; leave it at 127.0.0.1, or allow it with unsafe-plaintext"
                             .formatted(admin.bind().host()));
         }
         String advertised = section.text("advertised", bind.isEmpty() ? "127.0.0.1" : bind);
@@ -109,7 +109,7 @@ public record ProxyConfig(
             advertised = thisMachine(advertised);
         } else if (!HostPort.isInUrl(new HostPort(advertised, PORT).toString())) {
             LOG.warn(
-                    "proxy.advertised is '{}', which is no host: other proxies cannot reach this one; set it to a name or an address without a port",
+                    "proxy.advertised is '{}', which is not a host: other proxies cannot reach this one; set it to a name or an address without a port",
                     advertised);
         }
         OriginConfig origins = OriginConfig.from(section);

@@ -9,7 +9,6 @@ import com.linecorp.armeria.server.ServerPort;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.HeadLimit;
 import io.daybook.admin.cluster.ClusterApi;
-import io.daybook.base.error.Check;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Metrics;
@@ -45,15 +44,25 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Listens for clients of streams. Its address is known before the namespace is opened in its name; until {@link #serve} it asks clients to come again. */
+/**
+ * The port on which a proxy serves HTTP and gRPC, and its admin port. It binds before the namespace is opened, because
+ * the namespace publishes its address; until {@link #serve} it responds with 503. {@link ProxyProcess} runs these steps.
+ *
+ * <p>Thread-safe. {@link #listen} and {@link #close} block.
+ */
 public final class ProxyServer implements AutoCloseable {
-    private static final Duration HEADERS_MAX = Duration.ofSeconds(10);
-    private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
-    private static final Duration PING = Duration.ofSeconds(10); // whoever does not answer has gone
+    private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration PING_INTERVAL = Duration.ofSeconds(10);
     private static final Duration UPLOAD_RESET_DELAY = Duration.ofSeconds(1);
-    private static final Duration QUIET = Duration.ofMillis(50);
-    private static final Duration DRAINED_MAX = Duration.ofSeconds(20); // what is left then is given back
-    private static final Duration ENDING_MAX = Duration.ofSeconds(2);
+
+    /** How long a shutdown hands streams to other proxies. The remaining ones are released. */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(20);
+
+    /** How long a shutdown waits for requests in flight, at least and at most. */
+    private static final Duration SHUTDOWN_QUIET_PERIOD = Duration.ofMillis(50);
+
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
     private static final int HEADER_BYTES_MAX = TokenFile.TOKEN_LENGTH_MAX + (16 << 10);
     private static final int CONNECTIONS_MAX = 10_000;
 
@@ -63,7 +72,7 @@ public final class ProxyServer implements AutoCloseable {
     private final GrpcApi grpc;
     private final Gate gate;
     private final ProxyMemory memory;
-    private final ProxyLinks links; // to other proxies
+    private final ProxyLinks links;
     private final ProxyCalls proxies;
     private volatile @Nullable Serving serving;
     private volatile @Nullable HttpApi api;
@@ -82,13 +91,13 @@ public final class ProxyServer implements AutoCloseable {
         this.grpc = new GrpcApi(gate, memory.requests());
         ServerBuilder builder = grpc.install(Server.builder())
                 .requestTimeout(ServiceLimits.REQUEST_TIMEOUT)
-                .idleTimeout(SILENCE_MAX)
-                .pingInterval(PING)
+                .idleTimeout(IDLE_TIMEOUT)
+                .pingInterval(PING_INTERVAL)
                 .maxRequestLength(ServiceLimits.REQUEST_BYTES_MAX)
                 .http1MaxHeaderSize(HEADER_BYTES_MAX)
                 .http2MaxHeaderListSize(HEADER_BYTES_MAX)
                 .maxNumConnections(CONNECTIONS_MAX)
-                .gracefulShutdownTimeout(QUIET, ENDING_MAX) // for requests that are being answered
+                .gracefulShutdownTimeout(SHUTDOWN_QUIET_PERIOD, SHUTDOWN_TIMEOUT)
                 .disableServerHeader()
                 .errorHandler(Problems.HANDLER)
                 // The handler logs what is a bug. Armeria would also warn of oversized requests and the like.
@@ -96,13 +105,13 @@ public final class ProxyServer implements AutoCloseable {
                 .serviceUnder(
                         "/",
                         RequestMemory.decorator(memory.requests(), (context, throttled) -> throttled)
-                                .apply(this::answer))
+                                .apply(this::serveHttp))
                 // The last decorator runs first.
                 .decorator(new CredentialFilter(gate))
                 .decorator(EventSourceRetry::decorate)
                 .decorator(new OriginFilter(config))
                 .decorator(this::measure);
-        HeadLimit.set(builder, HEADERS_MAX);
+        HeadLimit.set(builder, HEADER_TIMEOUT);
         InetSocketAddress where = new InetSocketAddress(bind.host(), bind.port());
         if (tls == null) {
             builder.http(where);
@@ -126,61 +135,49 @@ public final class ProxyServer implements AutoCloseable {
                 port == null ? bind.port() : port.localAddress().getPort());
     }
 
-    /** Listens where {@code config} says. */
+    /**
+     * Binds the port.
+     *
+     * @throws TransportException if it is in use
+     */
     public static ProxyServer listen(ProxyConfig config) {
         return new ProxyServer(config);
     }
 
-    /** Under which other processes know it. */
+    /** Returns the URL under which other proxies know this one. */
     public String url() {
         return links.url(address.toString());
     }
 
-    /** Where clients find it. */
+    /** Returns the advertised address. */
     public HostPort address() {
         return address;
     }
 
     /**
-     * Answers operators, too, from now on: health, meters, the console. To be called before the namespace is opened, which publishes where that is.
+     * Opens the admin port, and returns its address.
      *
-     * @param meters those of the ledger client, and so of all that will be served
-     * @return where operators are answered
+     * @param metrics those of the ledger client, which the namespace will share
+     * @param cluster serves the console's pages about bookies and ledgers; this server closes it
      */
-    public HostPort openAdmin(Metrics meters) {
-        return openAdmin(meters, null);
-    }
-
-    /** As the other; the console shows bookies and ledgers, too, which {@code cluster} answers for. It is closed with this. */
-    public HostPort openAdmin(Metrics meters, @Nullable ClusterApi cluster) {
+    HostPort openAdmin(Metrics metrics, ClusterApi cluster) {
         try {
-            ProxyAdmin opened = ProxyAdmin.open(config.admin(), config.advertised(), meters, cluster, gate.guards());
+            ProxyAdmin opened = ProxyAdmin.open(config.admin(), config.advertised(), metrics, cluster, gate.guards());
             admin = opened;
             return opened.address();
         } catch (RuntimeException failure) {
-            if (cluster != null) {
-                cluster.close();
-            }
+            cluster.close();
             throw failure;
         }
     }
 
     /**
-     * Answers requests from now on.
+     * Starts to serve requests.
      *
-     * @param streams what it serves, opened under {@link #address}; closed with this
+     * @param streams a namespace that was opened under {@link #url}; once it is served, this server closes it
+     * @return completes when requests are served; fails with Unavailable if the access rules cannot be read
      */
-    public void serve(Namespace streams, Loop loop) {
-        Check.argument(!gate.guards(), "a proxy whose callers show who they are needs rules for them");
-        begin(streams, loop);
-    }
-
-    /**
-     * As the other, with rules for callers who must show who they are.
-     *
-     * @return completes when the rules are known and requests are answered; fails with Unavailable if they cannot be read
-     */
-    public CompletableFuture<Void> serve(Namespace streams, Loop loop, AccessStore access) {
+    CompletableFuture<Void> serve(Namespace streams, Loop loop, AccessStore access) {
         return gate.start(access).thenRun(() -> begin(streams, loop));
     }
 
@@ -193,46 +190,39 @@ public final class ProxyServer implements AutoCloseable {
         StreamService service = new StreamService(now, proxies);
         grpc.serve(service);
         api = new HttpApi(service, gate);
-        ProxyAdmin operators = admin;
-        if (operators != null) {
-            operators.serve(new HttpApi(service, Gate.OPEN));
+        ProxyAdmin adminServer = admin;
+        if (adminServer != null) {
+            adminServer.serve(new HttpApi(service, Gate.OPEN));
         }
     }
 
-    /** Where operators are answered; null before {@link #openAdmin}. */
-    public @Nullable HostPort adminAddress() {
-        ProxyAdmin operators = admin;
-        return operators == null ? null : operators.address();
-    }
-
-    /** What it counts, with its writers and readers; nothing before it serves. */
+    /** Returns the metrics of the proxy and of its writers and readers. They are empty until it serves. */
     public Metrics metrics() {
         Serving now = serving;
         return now == null ? new Metrics() : now.namespace().metrics();
     }
 
     private static StreamException notReady() {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "this proxy is starting; ask again in a moment", null);
+        return new StreamException.Unavailable(Outcome.NOT_APPLIED, "this proxy is starting; retry shortly", null);
     }
 
     private HttpResponse measure(HttpService next, ServiceRequestContext context, HttpRequest request)
             throws Exception {
-        RequestMetrics meters = requests;
-        if (meters != null) {
-            meters.begins(context, request);
+        RequestMetrics metrics = requests;
+        if (metrics != null) {
+            metrics.begins(context, request);
         }
         return next.serve(context, request);
     }
 
-    private HttpResponse answer(ServiceRequestContext context, HttpRequest request) {
+    private HttpResponse serveHttp(ServiceRequestContext context, HttpRequest request) {
         // An HTTP/2 client that is still uploading must see an early error before its stream is reset.
         context.setRequestAutoAbortDelay(UPLOAD_RESET_DELAY);
         HttpApi known = api;
         return known == null ? Problems.of(notReady()) : known.serve(context, request);
     }
 
-    /** Hands its streams to other proxies, and then takes no more requests. */
+    /** Hands the streams to other proxies, ends the open requests, and closes the ports and the namespace. */
     @Override
     public void close() {
         grpc.reportUnhealthy();
@@ -240,16 +230,16 @@ public final class ProxyServer implements AutoCloseable {
         if (last != null) {
             last.owned()
                     .drain()
-                    .completeOnTimeout(null, DRAINED_MAX.toMillis(), TimeUnit.MILLISECONDS)
+                    .completeOnTimeout(null, DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
             last.owned().close();
             last.tails().close();
         }
         grpc.shutDown();
         gate.close();
-        ProxyAdmin operators = admin;
-        if (operators != null) {
-            operators.close();
+        ProxyAdmin adminServer = admin;
+        if (adminServer != null) {
+            adminServer.close();
         }
         server.stop().join();
         if (last != null) {

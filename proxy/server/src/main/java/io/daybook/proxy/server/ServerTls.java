@@ -7,14 +7,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a proxy speaks TLS: section {@code proxy.tls}. Without a certificate it speaks none.
+ * The TLS settings of a proxy: section {@code proxy.tls}.
  *
- * @param files certificate, key, and the authorities by which it knows other proxies and its clients; null: no TLS
- * @param clients whether clients show certificates
+ * @param files its certificate and key, and the authorities of other proxies and of clients; null for plaintext
+ * @param clients whether clients authenticate with certificates
  */
 public record ServerTls(@Nullable TlsConfig files, ClientAuth clients) {
 
-    /** Everything in clear. */
+    /** Uses plaintext. */
     public static final ServerTls OFF = new ServerTls(null, ClientAuth.NONE);
 
     /** Reads the section; problems are recorded there. */
@@ -26,9 +26,7 @@ public record ServerTls(@Nullable TlsConfig files, ClientAuth clients) {
             case "optional" -> ClientAuth.OPTIONAL;
             case "required" -> ClientAuth.REQUIRE;
             default -> {
-                section.problem(
-                        "clients",
-                        "says whether clients show certificates: none, optional or required, not '%s'".formatted(word));
+                section.problem("clients", "must be none, optional or required, not '%s'".formatted(word));
                 yield ClientAuth.NONE;
             }
         };
@@ -41,13 +39,13 @@ public record ServerTls(@Nullable TlsConfig files, ClientAuth clients) {
         if (files.authorities() == null) {
             section.problem(
                     "authorities",
-                    "is missing; name the file with the certificates that those of other proxies and of clients lead to");
+                    "is missing; name the file with the certificates that issue those of other proxies and of clients");
             return OFF;
         }
         return new ServerTls(files, clients);
     }
 
-    /** Whether the proxy speaks TLS. */
+    /** Returns whether TLS is enabled. */
     public boolean on() {
         return files != null;
     }
