@@ -55,27 +55,22 @@ class StockToolsTest {
                     CursorsApi cursors = new CursorsApi(client);
                     String name = "generated/a";
 
-                    var created = streams.createStream(StreamsApi.APIcreateStreamRequest.newBuilder()
-                            .stream(name).streamSettings(new StreamSettings().retentionAge("7d")).build());
+                    var created = streams.createStream(name, new StreamSettings().retentionAge("7d"));
                     System.out.println(created.getName() + " keeps " + created.getSettings().getRetentionAge());
 
-                    var appended = records.appendRecords(RecordsApi.APIappendRecordsRequest.newBuilder()
-                            .stream(name)
-                            .appendRequest(new AppendRequest()
-                                    .addRecordsItem(new NewRecord().text("one").key("k"))
-                                    .addRecordsItem(new NewRecord().value(new byte[] {0, -1})))
-                            .build());
+                    var request = new AppendRequest()
+                            .addRecordsItem(new NewRecord().text("one").key("k"))
+                            .addRecordsItem(new NewRecord().value(new byte[] {0, -1}));
+                    var appended = records.appendRecords(name, request, null, null, null, null, null, null, null, null);
                     System.out.println("appended to " + appended.getLastOffset());
 
-                    var page = records.readRecords(RecordsApi.APIreadRecordsRequest.newBuilder()
-                            .stream(name).minOffset(2L).build());
+                    var page = records.readRecords(
+                            name, created.getId(), "head", null, null, null, null, 10, null, 2L, null, null, null);
                     System.out.println("read " + page.getRecords().get(0).getText() + " and "
                             + java.util.Arrays.toString(page.getRecords().get(1).getValue()));
 
-                    cursors.commitCursor(CursorsApi.APIcommitCursorRequest.newBuilder()
-                            .stream(name).cursor("c").commitRequest(new CommitRequest().offset(1L)).build());
-                    var cursor = cursors.listCursors(CursorsApi.APIlistCursorsRequest.newBuilder().stream(name).build())
-                            .getCursors().get(0);
+                    cursors.commitCursor(name, "c", new CommitRequest().offset(1L), null);
+                    var cursor = cursors.listCursors(name, null).getCursors().get(0);
                     System.out.println("cursor at " + cursor.getOffset() + " lags " + cursor.getLag());
                 }
             }
@@ -119,7 +114,7 @@ class StockToolsTest {
                 "--input-spec=http://" + address + "/v1/openapi.json",
                 "--generator-name=java",
                 "--library=native",
-                "--additional-properties=useJakartaEe=true,openApiNullable=false,useSingleRequestParameter=true",
+                "--additional-properties=useJakartaEe=true,openApiNullable=false",
                 "--output=" + project);
         Files.writeString(project.resolve("src/main/java/Program.java"), GENERATED_CLIENT_PROGRAM);
 
@@ -165,8 +160,8 @@ class StockToolsTest {
         run(grpcurl, "-d", named + "}", address, api + ".Admin/Create");
         String records = ",\"records\":[{\"value\":\"b25l\"},{\"value\":\"dHdv\"}]}";
         assertThat(run(grpcurl, "-d", named + records, address, api + ".Data/Append"))
-                .contains("\"lastOffset\": \"1\"");
-        assertThat(run(grpcurl, "-d", named + ",\"minOffset\":2}", address, api + ".Data/Read"))
+                .containsPattern("\"last(O|_o)ffset\": \"1\"");
+        assertThat(run(grpcurl, "-d", named + ",\"min_offset\":2}", address, api + ".Data/Read"))
                 .contains("b25l", "dHdv");
         assertThat(run(grpcurl, "-d", named + ",\"until\":2}", address, api + ".Data/ReadSession"))
                 .contains("b25l", "dHdv");

@@ -10,6 +10,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntConsumer;
 import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
@@ -82,15 +83,17 @@ final class ContentCodings {
     /**
      * Removes all codings from {@code body}.
      *
+     * @param onExpanded is told the size of each decompressed piece before it is stored, and may throw
      * @throws HttpProblem with 400 if the data is corrupt or truncated, or 413 if it expands beyond {@code bytesMax}
      */
-    byte[] decode(byte[] body, int bytesMax) {
+    byte[] decode(byte[] body, int bytesMax, IntConsumer onExpanded) {
         byte[] content = body;
         for (int i = codings.size() - 1; i >= 0; i--) {
             String coding = codings.get(i);
             ByteBuffer in = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
             try {
-                content = coding.equals("gzip") ? gunzip(in, bytesMax) : undeflate(in, bytesMax);
+                content =
+                        coding.equals("gzip") ? gunzip(in, bytesMax, onExpanded) : undeflate(in, bytesMax, onExpanded);
             } catch (DataFormatException | BufferUnderflowException corrupt) {
                 throw new HttpProblem(
                         HttpStatus.BAD_REQUEST,
@@ -105,8 +108,8 @@ final class ContentCodings {
         return content;
     }
 
-    private static byte[] gunzip(ByteBuffer in, int bytesMax) throws DataFormatException {
-        Output out = new Output(true, bytesMax);
+    private static byte[] gunzip(ByteBuffer in, int bytesMax, IntConsumer onExpanded) throws DataFormatException {
+        Output out = new Output(true, bytesMax, onExpanded);
         try {
             do {
                 skipGzipHeader(in);
@@ -144,12 +147,12 @@ final class ContentCodings {
         }
     }
 
-    private static byte[] undeflate(ByteBuffer in, int bytesMax) throws DataFormatException {
+    private static byte[] undeflate(ByteBuffer in, int bytesMax, IntConsumer onExpanded) throws DataFormatException {
         // Some clients omit the zlib wrapper (RFC 9110, section 8.4.1.2).
         int header =
                 Short.toUnsignedInt(in.duplicate().order(ByteOrder.BIG_ENDIAN).getShort());
         boolean wrapped = (header >> 8 & 0x0F) == DEFLATE_METHOD && header % 31 == 0;
-        Output out = new Output(!wrapped, bytesMax);
+        Output out = new Output(!wrapped, bytesMax, onExpanded);
         try {
             out.inflate(in);
             if (in.hasRemaining()) {
@@ -168,8 +171,10 @@ final class ContentCodings {
         final Inflater inflater;
         private final byte[] buffer = new byte[BUFFER_BYTES];
         private final int bytesMax;
+        private final IntConsumer onExpanded;
 
-        Output(boolean bare, int bytesMax) {
+        Output(boolean bare, int bytesMax, IntConsumer onExpanded) {
+            this.onExpanded = onExpanded;
             this.inflater = new Inflater(bare);
             this.bytesMax = bytesMax;
         }
@@ -188,6 +193,7 @@ final class ContentCodings {
                 if (length > bytesMax - bytes.size()) {
                     throw RequestBody.tooLarge("after decompression");
                 }
+                onExpanded.accept(length);
                 bytes.write(buffer, 0, length);
                 crc.update(buffer, 0, length);
             }

@@ -12,6 +12,7 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.proxy.transport.CloseDelimitedResponse;
 import java.util.List;
 
 /**
@@ -36,6 +37,7 @@ public final class EventSourceRetry {
             protected HttpObject filter(HttpObject part) {
                 if (part instanceof ResponseHeaders headers && isTemporaryFailure(headers.status())) {
                     replaced = true;
+                    CloseDelimitedResponse.install(context);
                     return headers.toBuilder()
                             .removeAndThen(HttpHeaderNames.CONTENT_LENGTH)
                             .set(EventStream.HEADERS)

@@ -15,6 +15,7 @@ import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.transport.RequestMemory;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.ReadRecord;
@@ -28,6 +29,9 @@ import java.util.concurrent.CompletableFuture;
 /** Translates the requests that append and read records. */
 final class RecordHandlers {
     private static final int RECORDS_DEFAULT = 1_000;
+
+    /** What a record takes in memory besides its content, which matters for a body of short lines. */
+    private static final int RECORD_OBJECT_BYTES = 48;
 
     /** A record that was just appended through another proxy becomes readable here a moment later. */
     private static final Duration RECORD_WAIT = Duration.ofSeconds(1);
@@ -55,6 +59,9 @@ final class RecordHandlers {
 
     CompletableFuture<HttpResponse> append(Exchange exchange, byte[] body) {
         AppendBody append = AppendBody.parse(exchange.requestType(), body, exchange.query());
+        RequestMemory.add(
+                exchange.context(),
+                (long) RECORD_OBJECT_BYTES * append.records().size());
         return service.writes()
                 .append(exchange.caller(), exchange.stream(), append.records(), append.options())
                 .thenApply(RecordHandlers::appended);

@@ -11,6 +11,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -125,13 +126,18 @@ final class RequestBody {
      * @throws HttpProblem with 400 if the body is not what its headers say, or 413 if it is too large
      */
     byte[] decode(byte[] received) {
+        return decode(received, bytes -> {});
+    }
+
+    /** Decodes a body, and reports the size of each decompressed piece to {@code onExpanded} before it is stored. */
+    byte[] decode(byte[] received, IntConsumer onExpanded) {
         if (route.requestTypes().isEmpty() && !isEmpty(received)) {
             throw new HttpProblem(HttpStatus.BAD_REQUEST, "this request takes no body; send it without one");
         }
         if (received.length == 0 && route != Route.APPEND_RECORDS) {
             return received;
         }
-        byte[] content = codings.decode(received, BYTES_MAX);
+        byte[] content = codings.decode(received, BYTES_MAX, onExpanded);
         // The server hides Transfer-Encoding from services, so gzip as a transfer coding shows only in the content.
         if (type.equals(MediaTypes.TEXT) && ContentCodings.looksLikeGzip(content)) {
             throw new HttpProblem(

@@ -2,12 +2,14 @@ package io.daybook.proxy.transport;
 
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.LastHttpContent;
 
 /**
  * Sends a response of unknown length without chunked encoding if it is the last one of its connection. An HTTP/1.0
@@ -28,11 +30,18 @@ public final class CloseDelimitedResponse extends ChannelOutboundHandlerAdapter 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         if (message instanceof HttpResponse response) {
-            if (response.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE, true)) {
-                response.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
+            if (!response.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE, true)) {
+                context.pipeline().remove(this);
+                context.write(message, promise);
+                return;
             }
-            context.pipeline().remove(this);
+            response.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
         }
-        context.write(message, promise);
+        if (message instanceof LastHttpContent) {
+            // Armeria would wait some seconds for the client to close first, while the client waits for the end.
+            context.write(message, promise.unvoid()).addListener(ChannelFutureListener.CLOSE);
+        } else {
+            context.write(message, promise);
+        }
     }
 }
