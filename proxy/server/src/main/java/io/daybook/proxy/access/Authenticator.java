@@ -1,148 +1,219 @@
 package io.daybook.proxy.access;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
-import com.github.benmanes.caffeine.cache.Expiry;
+import io.daybook.base.audit.AuditLog;
 import io.daybook.base.config.Secret;
+import io.daybook.base.exec.Closing;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.Clock;
+import io.daybook.base.time.SystemClock;
+import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.access.Identity;
-import io.daybook.proxy.token.SignedToken;
-import io.daybook.proxy.token.Token;
+import io.daybook.namespace.access.StreamRules;
 import io.daybook.proxy.token.TokenKey;
-import io.daybook.proxy.token.TokenVerifier;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Turns the value of an Authorization header into a {@link Credential}. Thread-safe.
- *
- * <p>Verifying a signature costs more than an append, so verified tokens are cached until they expire. A cached token
- * is used only while its key is trusted; other changes of the keys leave the cache intact.
+ * Authenticates requests, and ends those in flight whose callers have lost access. Authentication is off unless tokens
+ * or client certificates are configured. When it is on, everything that no rule permits is denied. Thread-safe.
  */
-final class Authenticator {
-    private static final int CACHE_BYTES_MAX = 8 << 20;
-    private static final int ENTRY_OVERHEAD_BYTES = 512;
+public final class Authenticator implements AutoCloseable {
+    /** Has authentication off. */
+    public static final Authenticator DISABLED = new Authenticator(AccessConfig.NONE, false, SystemClock.INSTANCE);
 
-    private final TrustedKeys keys;
-    private final NamespaceTokens namespaceTokens;
-    private final TokenVerifier verifier;
+    private static final Logger LOG = LoggerFactory.getLogger(Authenticator.class);
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
+
+    /** What needs the namespace's key from the metadata store. */
+    private record Keyed(NamespaceTokens tokens, CredentialVerifier verifier) {}
+
+    private final AccessConfig config;
+    private final boolean certificates;
     private final Clock clock;
-    private final Cache<Secret, Credential> verified;
+    private final TrustedKeys keys;
+    private final AuditLog audit = new AuditLog();
+    private final Set<AuthenticatedRequest> inFlight = ConcurrentHashMap.newKeySet();
+    private final List<Runnable> closers = new CopyOnWriteArrayList<>();
+    private volatile StreamRules rules = StreamRules.NONE;
+    private volatile @Nullable Keyed keyed;
 
-    Authenticator(AccessConfig config, TrustedKeys keys, NamespaceTokens namespaceTokens, Clock clock) {
-        this.keys = keys;
-        this.namespaceTokens = namespaceTokens;
-        this.verifier = new TokenVerifier(config.audience(), config.issuer(), config.lifeMax());
+    /**
+     * Creates an authenticator that reads the key files now, and authenticates requests after {@link #start}.
+     *
+     * @param certificates whether callers can authenticate with TLS client certificates
+     * @throws IllegalArgumentException if a key file cannot be used
+     */
+    public Authenticator(AccessConfig config, boolean certificates, Clock clock) {
+        this.config = config;
+        this.certificates = certificates;
         this.clock = clock;
-        this.verified = Caffeine.newBuilder()
-                .maximumWeight(CACHE_BYTES_MAX)
-                .<Secret, Credential>weigher(
-                        (token, credential) -> token.reveal().length() + ENTRY_OVERHEAD_BYTES)
-                .expireAfter(Expiry.<Secret, Credential>creating((token, credential) ->
-                        Duration.ofMillis(Math.max(0, credential.identity().endsMillis() - clock.millis()))))
-                .ticker(clock::nanos)
-                .executor(Runnable::run)
-                .build();
+        this.keys = new TrustedKeys(config, clock);
+    }
+
+    /** Returns whether callers must authenticate. */
+    public boolean isEnabled() {
+        return certificates || config.acceptsTokens();
     }
 
     /**
-     * Verifies a bearer token or a ticket. Revocations are not checked here.
+     * Starts to follow the rules in {@code store} and the token keys. It does not wait for an identity provider.
      *
-     * @throws StreamException.Unauthenticated if there is no valid credential
-     * @throws StreamException.Unavailable if the key may be one that cannot be downloaded at the moment
+     * @return completes when requests can be authenticated; fails if the metadata store cannot be read
      */
-    Credential authenticate(@Nullable String authorization) {
-        Secret token = parameter(authorization, "Bearer");
-        if (token != null) {
-            Credential credential = cached(token);
-            if (credential == null) {
-                credential = verify(SignedToken.parse(token));
-                verified.put(token, credential);
-            }
-            return credential;
+    public CompletableFuture<Void> start(AccessStore store) {
+        if (!isEnabled()) {
+            return CompletableFuture.completedFuture(null);
         }
-        Secret ticket = parameter(authorization, Ticket.SCHEME);
-        if (ticket == null) {
-            throw new StreamException.Unauthenticated(
-                    Outcome.NOT_APPLIED, "authentication is required; send 'Authorization: Bearer TOKEN'");
-        }
-        Credential credential = namespaceTokens.verifyTicket(ticket, clock.millis());
-        if (!hasTrustedKey(credential)) {
-            throw keys.isProviderFailing() ? keysUnavailable() : keyRemoved();
-        }
-        return credential;
+        keys.start();
+        closers.add(keys::close);
+        // A thread of its own, so that tokens expire on time even while a key file is slow to read.
+        ThreadLoop loop = ThreadLoop.start("db-access", SystemClock.INSTANCE);
+        PeriodicTask rechecks = new PeriodicTask(loop, "checking open requests", RECHECK_INTERVAL, () -> {
+            recheck();
+            return loop.completed(true);
+        });
+        rechecks.start(RECHECK_INTERVAL);
+        closers.addAll(List.of(rechecks::close, loop::close));
+        return store.proxyKey(TokenKey.newSecret())
+                .thenCompose(secret -> store.follow(this::useRules).thenAccept(watch -> {
+                    closers.add(() -> closeWatch(watch));
+                    useProxyKey(secret);
+                }));
     }
 
-    /** Returns whether the credential may depend on a key that the provider has published since the last download. */
-    boolean needsNewerKeys(@Nullable String authorization) {
-        try {
-            Secret token = parameter(authorization, "Bearer");
-            if (token != null) {
-                return cached(token) == null && SignedToken.parse(token).mayNeedNewerKey(keys.keys());
+    /** Applies new rules, also to requests in flight. */
+    void useRules(StreamRules next) {
+        rules = next;
+        recheck();
+    }
+
+    void useProxyKey(byte[] secret) {
+        NamespaceTokens tokens = new NamespaceTokens(secret);
+        keyed = new Keyed(tokens, new CredentialVerifier(config, keys, tokens, clock));
+    }
+
+    /** Ends the requests in flight that would no longer be accepted. */
+    void recheck() {
+        long now = clock.millis();
+        for (AuthenticatedRequest each : inFlight) {
+            try {
+                each.recheck(now);
+            } catch (RuntimeException | Error failure) {
+                LOG.error("cannot end a request whose caller has lost access", failure);
             }
-            Secret ticket = parameter(authorization, Ticket.SCHEME);
-            return ticket != null && !hasTrustedKey(namespaceTokens.verifyTicket(ticket, clock.millis()));
-        } catch (StreamException.Unauthenticated reportedByAuthenticate) {
-            return false;
         }
+    }
+
+    /**
+     * Downloads the identity provider's keys if {@code authorization} needs one that is not known yet. An adapter waits
+     * for this before {@link #authenticate}, so that the first token of a new key is accepted.
+     *
+     * @return completes normally, on any thread; usually it is already complete
+     */
+    public CompletableFuture<Void> awaitKeys(@Nullable String authorization) {
+        Keyed ready = keyed;
+        return ready != null && config.downloadsKeys() && ready.verifier().needsNewerKeys(authorization)
+                ? keys.requestDownload()
+                : CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Authenticates a request. Its operations are then authorized with {@link AuthenticatedRequest#authorize}.
+     *
+     * @param authorization the Authorization header, or null
+     * @param certified the identity in the connection's client certificate, or null
+     * @param from the caller's address, for the audit log
+     * @param end called at most once, on any thread, when the caller loses access
+     * @throws StreamException.Unauthenticated if the caller has no valid credential
+     * @throws StreamException.Unavailable if the proxy cannot verify the credential at the moment
+     */
+    public AuthenticatedRequest authenticate(
+            @Nullable String authorization, @Nullable Identity certified, String from, Consumer<StreamException> end) {
+        CredentialVerifier verifier = keyed().verifier();
+        Credential credential;
+        try {
+            credential = authorization == null && certified != null
+                    ? new Credential(certified, null, null)
+                    : verifier.verify(authorization);
+        } catch (StreamException.Unauthenticated rejected) {
+            throw audited("?", from, rejected);
+        }
+        if (!rules.knows(credential.identity())) {
+            throw audited(credential.identity().principal(), from, revoked(Outcome.NOT_APPLIED));
+        }
+        AuthenticatedRequest request = new AuthenticatedRequest(this, credential, from, end);
+        inFlight.add(request);
+        return request;
+    }
+
+    /** Returns the token with which this proxy authenticates to others, or null if it needs none. */
+    public @Nullable Secret proxyToken() {
+        Keyed ready = keyed;
+        return ready == null ? null : ready.tokens().proxyToken(clock.millis());
+    }
+
+    private Keyed keyed() {
+        Keyed ready = keyed;
+        if (ready == null) {
+            throw new StreamException.Unavailable(Outcome.NOT_APPLIED, "this proxy is starting; retry shortly", null);
+        }
+        return ready;
+    }
+
+    static StreamException revoked(Outcome outcome) {
+        return new StreamException.Unauthenticated(
+                outcome, "the token or certificate was revoked; ask an administrator for a new one");
     }
 
     boolean hasTrustedKey(Credential credential) {
-        return credential.keyFingerprint() == null || keys.contains(credential.keyFingerprint());
+        return keyed().verifier().hasTrustedKey(credential);
     }
 
-    private @Nullable Credential cached(Secret token) {
-        Credential credential = verified.getIfPresent(token);
-        // The cache measures elapsed time, but the wall clock can jump.
-        if (credential != null && (credential.hasExpired(clock.millis()) || !hasTrustedKey(credential))) {
-            verified.invalidate(token);
-            return null;
+    Ticket issueTicket(Credential caller, String stream) {
+        return keyed().tokens().issueTicket(caller, stream, config.ticketLife(), clock.millis());
+    }
+
+    StreamRules rules() {
+        return rules;
+    }
+
+    TrustedKeys keys() {
+        return keys;
+    }
+
+    /** Returns whether the request was still in flight. */
+    boolean release(AuthenticatedRequest request) {
+        return inFlight.remove(request);
+    }
+
+    /** Writes a denial to the audit log, and returns it. */
+    StreamException audited(String principal, String from, StreamException denial) {
+        audit.denied(principal, from, String.valueOf(denial.getMessage()), clock.nanos());
+        return denial;
+    }
+
+    /** Stops following rules and keys. */
+    @Override
+    public void close() {
+        new Closing("access control", closers).close();
+    }
+
+    private static void closeWatch(AutoCloseable watch) {
+        try {
+            watch.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot stop watching the access rules", e);
         }
-        return credential;
-    }
-
-    private Credential verify(SignedToken signed) {
-        long now = clock.millis();
-        Credential proxy = namespaceTokens.verifyProxyToken(signed, now);
-        if (proxy != null) {
-            return proxy;
-        }
-        // In this order, so that a download that completes in between does not cause a permanent rejection.
-        boolean incomplete = keys.isProviderFailing();
-        List<TokenKey> trusted = keys.keys();
-        if (incomplete && signed.mayNeedNewerKey(trusted)) {
-            throw keysUnavailable();
-        }
-        TokenVerifier.Verified result = verifier.verify(signed, trusted, now);
-        Token token = result.token();
-        return new Credential(
-                new Identity(token.principal(), token.id(), token.issuedMillis(), token.expiresMillis(), false),
-                result.key().fingerprint(),
-                null);
-    }
-
-    /** Returns what follows {@code scheme}, which is case-insensitive (RFC 9110, 11.1), or null for another scheme. */
-    private static @Nullable Secret parameter(@Nullable String authorization, String scheme) {
-        return authorization != null
-                        && authorization.regionMatches(true, 0, scheme, 0, scheme.length())
-                        && authorization.startsWith(" ", scheme.length())
-                ? Secret.of(authorization.substring(scheme.length() + 1).strip())
-                : null;
-    }
-
-    private static StreamException keyRemoved() {
-        return new StreamException.Unauthenticated(
-                Outcome.NOT_APPLIED, "the key that signed the token is no longer trusted; get a new token");
-    }
-
-    private static StreamException keysUnavailable() {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED,
-                "cannot verify the token: its key is unknown, and this proxy cannot load the keys of the identity"
-                        + " provider, as its log explains; retry later",
-                null);
     }
 }

@@ -11,6 +11,6 @@ import io.daybook.base.config.Secret;
  * @param expiresMillis when it expires, in milliseconds since the epoch
  */
 public record Ticket(Secret text, long expiresMillis) {
-    /** The scheme under which {@link Gate#admit} accepts a ticket in place of a bearer token. */
+    /** The scheme under which {@link Authenticator#authenticate} accepts a ticket in place of a bearer token. */
     public static final String SCHEME = "Ticket";
 }

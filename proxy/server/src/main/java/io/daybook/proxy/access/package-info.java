@@ -1,8 +1,8 @@
 /**
  * Authentication and authorization of a proxy's callers, without transport types.
  *
- * <p>{@link io.daybook.proxy.access.Gate} admits a request. Its {@link io.daybook.proxy.access.Admission} checks each
- * {@link io.daybook.proxy.access.Demand} against the access rules, and ends the request when the caller's credential
+ * <p>{@link io.daybook.proxy.access.Authenticator} authenticates a request. Its {@link io.daybook.proxy.access.AuthenticatedRequest} checks each
+ * {@link io.daybook.proxy.access.RequiredPermission} against the access rules, and ends the request when the caller's credential
  * expires or is revoked.
  */
 @NullMarked

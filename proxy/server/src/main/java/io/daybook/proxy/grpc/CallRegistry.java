@@ -1,6 +1,6 @@
 package io.daybook.proxy.grpc;
 
-import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.stream.StreamException;
@@ -21,13 +21,13 @@ final class CallRegistry implements ServerInterceptor {
     /** How long a call that does not wait for records may continue after a shutdown has started. */
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
-    private final Gate gate;
+    private final Authenticator authenticator;
     private final Set<OpenCall<?, ?>> open = ConcurrentHashMap.newKeySet();
     private volatile @Nullable StreamService service;
     private volatile boolean shutDown;
 
-    CallRegistry(Gate gate) {
-        this.gate = gate;
+    CallRegistry(Authenticator authenticator) {
+        this.authenticator = authenticator;
     }
 
     void serve(StreamService next) {
@@ -38,7 +38,7 @@ final class CallRegistry implements ServerInterceptor {
     public <Q, A> Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         OpenCall<Q, A> opened;
         try {
-            opened = new OpenCall<>(call, ready(), gate);
+            opened = new OpenCall<>(call, ready(), authenticator);
         } catch (StreamException refused) {
             OpenCall.close(call, refused);
             return new Listener<>() {};

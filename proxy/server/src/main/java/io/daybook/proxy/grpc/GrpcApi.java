@@ -16,7 +16,7 @@ import com.linecorp.armeria.server.grpc.GrpcHealthCheckService;
 import com.linecorp.armeria.server.grpc.GrpcHealthCheckServiceBuilder;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import com.linecorp.armeria.server.healthcheck.SettableHealthChecker;
-import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamService;
@@ -67,12 +67,12 @@ public final class GrpcApi {
     /**
      * Creates the services. They refuse calls with a retriable status until {@link #serve}.
      *
-     * @param gate authenticates calls
+     * @param authenticator authenticates calls
      * @param requestBudget bounds the memory of requests
      */
-    public GrpcApi(Gate gate, MemoryBudget requestBudget) {
+    public GrpcApi(Authenticator authenticator, MemoryBudget requestBudget) {
         this.requestBudget = requestBudget;
-        this.calls = new CallRegistry(gate);
+        this.calls = new CallRegistry(authenticator);
         GrpcHealthCheckServiceBuilder health = GrpcHealthCheckService.builder().checkers(serving);
         List<ServerServiceDefinition> services = new ArrayList<>();
         for (BindableService service :

@@ -2,7 +2,7 @@ package io.daybook.proxy.grpc;
 
 import com.google.protobuf.MessageLite;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestCallers;
@@ -41,11 +41,11 @@ final class OpenCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final Caller caller;
     private boolean ended;
 
-    /** @throws StreamException if {@code gate} refuses the call */
-    OpenCall(ServerCall<Q, A> call, StreamService service, Gate gate) {
+    /** @throws StreamException if {@code authenticator} refuses the call */
+    OpenCall(ServerCall<Q, A> call, StreamService service, Authenticator authenticator) {
         super(call);
         this.service = service;
-        this.caller = RequestCallers.admit(gate, context, failure -> endAfter(Duration.ZERO, failure));
+        this.caller = RequestCallers.authenticate(authenticator, context, failure -> endAfter(Duration.ZERO, failure));
         context.setAttr(KEY, this);
     }
 

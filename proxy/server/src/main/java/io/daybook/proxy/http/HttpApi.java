@@ -9,7 +9,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestCallers;
@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 public final class HttpApi implements HttpService {
     private static final AttributeKey<Boolean> RECEIVING_BODY = AttributeKey.valueOf(HttpApi.class, "RECEIVING_BODY");
 
-    private final Gate gate;
+    private final Authenticator authenticator;
     private final StreamHandlers streams;
     private final RecordHandlers records;
     private final CursorHandlers cursors;
@@ -35,10 +35,10 @@ public final class HttpApi implements HttpService {
     /**
      * Creates the adapter for one port.
      *
-     * @param gate authenticates the requests of that port
+     * @param authenticator authenticates the requests of that port
      */
-    public HttpApi(StreamService service, Gate gate) {
-        this.gate = gate;
+    public HttpApi(StreamService service, Authenticator authenticator) {
+        this.authenticator = authenticator;
         this.streams = new StreamHandlers(service);
         this.records = new RecordHandlers(service);
         this.cursors = new CursorHandlers(service.cursors());
@@ -81,7 +81,7 @@ public final class HttpApi implements HttpService {
             ServiceRequestContext context, HttpRequest request, Route route, Target target) {
         CompletableFuture<HttpResponse> result = new CompletableFuture<>();
         HttpResponse response = HttpResponse.of(result);
-        Caller caller = RequestCallers.admit(gate, context, revoked -> {
+        Caller caller = RequestCallers.authenticate(authenticator, context, revoked -> {
             if (!result.complete(Problems.of(revoked))) {
                 response.abort(revoked);
             }

@@ -5,7 +5,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.http.Problems;
 import io.daybook.proxy.transport.RequestCallers;
 import io.daybook.stream.StreamException;
@@ -13,20 +13,20 @@ import java.util.concurrent.CompletableFuture;
 
 /** Delays an HTTP request or a gRPC call while the key of its token is being downloaded. */
 final class CredentialFilter implements DecoratingHttpServiceFunction {
-    private final Gate gate;
+    private final Authenticator authenticator;
 
-    CredentialFilter(Gate gate) {
-        this.gate = gate;
+    CredentialFilter(Authenticator authenticator) {
+        this.authenticator = authenticator;
     }
 
     @Override
     public HttpResponse serve(HttpService next, ServiceRequestContext context, HttpRequest request) throws Exception {
-        if (!gate.guards()) {
+        if (!authenticator.isEnabled()) {
             return next.serve(context, request);
         }
         CompletableFuture<Void> keys;
         try {
-            keys = gate.awaitKeys(RequestCallers.authorization(context));
+            keys = authenticator.awaitKeys(RequestCallers.authorization(context));
         } catch (StreamException.Invalid ambiguous) {
             return Problems.of(ambiguous);
         }

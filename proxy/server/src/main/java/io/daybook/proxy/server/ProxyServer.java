@@ -18,7 +18,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
-import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.grpc.GrpcApi;
 import io.daybook.proxy.http.EventSourceRetry;
 import io.daybook.proxy.http.HttpApi;
@@ -70,7 +70,7 @@ public final class ProxyServer implements AutoCloseable {
     private final Server server;
     private final HostPort address;
     private final GrpcApi grpc;
-    private final Gate gate;
+    private final Authenticator authenticator;
     private final ProxyMemory memory;
     private final ProxyLinks links;
     private final ProxyCalls proxies;
@@ -82,13 +82,16 @@ public final class ProxyServer implements AutoCloseable {
     private ProxyServer(ProxyConfig config) {
         this.config = config;
         this.memory = ProxyMemory.of(config.memory(), SystemClock.INSTANCE);
-        this.gate = new Gate(config.access(), config.tls().clients() != ClientAuth.NONE, SystemClock.INSTANCE);
+        this.authenticator =
+                new Authenticator(config.access(), config.tls().clients() != ClientAuth.NONE, SystemClock.INSTANCE);
         TlsConfig files = config.tls().files();
         ProxyTls tls = files == null ? null : ProxyTls.open(files);
-        this.links = tls == null ? ProxyLinks.plain(gate::proxyToken) : ProxyLinks.over(tls, gate::proxyToken);
+        this.links = tls == null
+                ? ProxyLinks.plain(authenticator::proxyToken)
+                : ProxyLinks.over(tls, authenticator::proxyToken);
         this.proxies = new ProxyCalls(links);
         HostPort bind = config.bind();
-        this.grpc = new GrpcApi(gate, memory.requests());
+        this.grpc = new GrpcApi(authenticator, memory.requests());
         ServerBuilder builder = grpc.install(Server.builder())
                 .requestTimeout(ServiceLimits.REQUEST_TIMEOUT)
                 .idleTimeout(IDLE_TIMEOUT)
@@ -107,7 +110,7 @@ public final class ProxyServer implements AutoCloseable {
                         RequestMemory.decorator(memory.requests(), (context, throttled) -> throttled)
                                 .apply(this::serveHttp))
                 // The last decorator runs first.
-                .decorator(new CredentialFilter(gate))
+                .decorator(new CredentialFilter(authenticator))
                 .decorator(EventSourceRetry::decorate)
                 .decorator(new OriginFilter(config))
                 .decorator(this::measure);
@@ -162,7 +165,8 @@ public final class ProxyServer implements AutoCloseable {
      */
     HostPort openAdmin(Metrics metrics, ClusterApi cluster) {
         try {
-            ProxyAdmin opened = ProxyAdmin.open(config.admin(), config.advertised(), metrics, cluster, gate.guards());
+            ProxyAdmin opened =
+                    ProxyAdmin.open(config.admin(), config.advertised(), metrics, cluster, authenticator.isEnabled());
             admin = opened;
             return opened.address();
         } catch (RuntimeException failure) {
@@ -178,7 +182,7 @@ public final class ProxyServer implements AutoCloseable {
      * @return completes when requests are served; fails with Unavailable if the access rules cannot be read
      */
     CompletableFuture<Void> serve(Namespace streams, Loop loop, AccessStore access) {
-        return gate.start(access).thenRun(() -> begin(streams, loop));
+        return authenticator.start(access).thenRun(() -> begin(streams, loop));
     }
 
     private void begin(Namespace streams, Loop loop) {
@@ -189,10 +193,10 @@ public final class ProxyServer implements AutoCloseable {
         serving = now;
         StreamService service = new StreamService(now, proxies);
         grpc.serve(service);
-        api = new HttpApi(service, gate);
+        api = new HttpApi(service, authenticator);
         ProxyAdmin adminServer = admin;
         if (adminServer != null) {
-            adminServer.serve(new HttpApi(service, Gate.OPEN));
+            adminServer.serve(new HttpApi(service, Authenticator.DISABLED));
         }
     }
 
@@ -236,7 +240,7 @@ public final class ProxyServer implements AutoCloseable {
             last.tails().close();
         }
         grpc.shutDown();
-        gate.close();
+        authenticator.close();
         ProxyAdmin adminServer = admin;
         if (adminServer != null) {
             adminServer.close();

@@ -1,7 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.namespace.access.Permission;
-import io.daybook.proxy.access.Demand;
+import io.daybook.proxy.access.RequiredPermission;
 import java.util.List;
 
 /** What a caller can ask of a proxy, and the permissions that each action requires. */
@@ -55,12 +55,12 @@ public enum Action {
         this.permissions = List.of(permissions);
     }
 
-    List<Demand> demands(String stream) {
+    List<RequiredPermission> requiredPermissions(String stream) {
         return permissions.stream()
                 .map(permission -> switch (scope) {
-                    case STREAM -> Demand.of(permission, stream);
-                    case PREFIX -> Demand.ofAll(permission, stream);
-                    case NAMESPACE -> Demand.ofAll(permission, "");
+                    case STREAM -> RequiredPermission.of(permission, stream);
+                    case PREFIX -> RequiredPermission.ofAll(permission, stream);
+                    case NAMESPACE -> RequiredPermission.ofAll(permission, "");
                 })
                 .toList();
     }

@@ -1,6 +1,6 @@
 package io.daybook.proxy.service;
 
-import io.daybook.proxy.access.Admission;
+import io.daybook.proxy.access.AuthenticatedRequest;
 import io.daybook.proxy.access.Ticket;
 import io.daybook.stream.StreamException;
 import java.util.Optional;
@@ -10,18 +10,18 @@ import org.jspecify.annotations.Nullable;
  * The client of one request or session: its permissions, the name under which its quota is counted, and how many
  * proxies have forwarded the request.
  *
- * <p>Permissions that a request has used stay registered in its {@link Admission}, which ends a long request when they
+ * <p>Permissions that a request has used stay registered in its {@link AuthenticatedRequest}, which ends a long request when they
  * are revoked or the token expires. Close the caller when the request is over.
  *
  * <p>Thread safety: immutable.
  */
 public final class Caller implements AutoCloseable {
-    private final @Nullable Admission admission;
+    private final @Nullable AuthenticatedRequest request;
     private final String quotaName;
     private final int hops;
 
-    private Caller(@Nullable Admission admission, String quotaName, int hops) {
-        this.admission = admission;
+    private Caller(@Nullable AuthenticatedRequest request, String quotaName, int hops) {
+        this.request = request;
         this.quotaName = quotaName;
         this.hops = hops;
     }
@@ -36,28 +36,28 @@ public final class Caller implements AutoCloseable {
     }
 
     /**
-     * Returns a caller that may do what the access rules permit. Takes ownership of {@code admission}.
+     * Returns a caller that may do what the access rules permit. Takes ownership of {@code request}.
      *
      * @param address the client's IP address
      */
-    public static Caller authenticated(Admission admission, String address) {
+    public static Caller authenticated(AuthenticatedRequest request, String address) {
         return new Caller(
-                admission, admission.who().trusted() ? address : admission.who().principal(), 0);
+                request,
+                request.identity().trusted() ? address : request.identity().principal(),
+                0);
     }
 
     /**
-     * Returns this caller for a request that another proxy may have forwarded. Both callers share one admission.
+     * Returns this caller for a request that another proxy may have forwarded. Both callers share one authenticated request.
      *
      * @param hops how many proxies have forwarded the request, as an unsigned number
      * @param origin the quota name of the original client, or empty. An authenticated client that is not a proxy cannot
      *     choose its quota name.
      */
     public Caller forwarded(int hops, String origin) {
-        boolean mayNameOrigin = admission == null || admission.who().trusted();
+        boolean mayNameOrigin = request == null || request.identity().trusted();
         return new Caller(
-                admission,
-                mayNameOrigin && !origin.isEmpty() ? origin : quotaName,
-                hops < 0 ? Integer.MAX_VALUE : hops);
+                request, mayNameOrigin && !origin.isEmpty() ? origin : quotaName, hops < 0 ? Integer.MAX_VALUE : hops);
     }
 
     /**
@@ -68,14 +68,14 @@ public final class Caller implements AutoCloseable {
      * @throws StreamException.Denied if the access rules do not permit it
      */
     public void authorize(Action action, String stream) {
-        if (admission != null) {
-            admission.demand(action.demands(stream));
+        if (request != null) {
+            request.authorize(action.requiredPermissions(stream));
         }
     }
 
     /** Returns a ticket for reading {@code stream}, or nothing if the port has no authentication. */
     Optional<Ticket> ticket(String stream) {
-        return admission == null ? Optional.empty() : Optional.of(admission.issueTicket(stream));
+        return request == null ? Optional.empty() : Optional.of(request.issueTicket(stream));
     }
 
     String quotaName() {
@@ -89,8 +89,8 @@ public final class Caller implements AutoCloseable {
     /** Stops checking the permissions of the request. */
     @Override
     public void close() {
-        if (admission != null) {
-            admission.close();
+        if (request != null) {
+            request.close();
         }
     }
 }

@@ -2,7 +2,7 @@ package io.daybook.proxy.transport;
 
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.proxy.access.Gate;
+import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.wire.ProxyTls;
@@ -16,19 +16,22 @@ public final class RequestCallers {
     private RequestCallers() {}
 
     /**
-     * Authenticates a request, if {@code gate} requires that. Close the result when the request is over.
+     * Authenticates a request, if {@code authenticator} requires that. Close the result when the request is over.
      *
      * @param end ends the request when the caller's token expires or its permissions are revoked; called at most once,
      *     on any thread
      * @throws StreamException if the request is refused
      */
-    public static Caller admit(Gate gate, ServiceRequestContext request, Consumer<StreamException> end) {
+    public static Caller authenticate(
+            Authenticator authenticator, ServiceRequestContext request, Consumer<StreamException> end) {
         String address = request.remoteAddress().getAddress().getHostAddress();
-        if (!gate.guards()) {
+        if (!authenticator.isEnabled()) {
             return Caller.unrestricted(address);
         }
         return Caller.authenticated(
-                gate.admit(authorization(request), ProxyTls.certified(request.sslSession()), address, end), address);
+                authenticator.authenticate(
+                        authorization(request), ProxyTls.certified(request.sslSession()), address, end),
+                address);
     }
 
     /**

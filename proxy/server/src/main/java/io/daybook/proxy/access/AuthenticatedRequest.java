@@ -11,22 +11,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** An authenticated request in flight, with the permissions that it has used so far. Thread-safe. */
-public final class Admission implements AutoCloseable {
-    private final Gate gate;
+public final class AuthenticatedRequest implements AutoCloseable {
+    private final Authenticator authenticator;
     private final Credential credential;
     private final String from;
     private final Consumer<StreamException> end;
-    private final Set<Demand> granted = ConcurrentHashMap.newKeySet();
+    private final Set<RequiredPermission> granted = ConcurrentHashMap.newKeySet();
 
-    Admission(Gate gate, Credential credential, String from, Consumer<StreamException> end) {
-        this.gate = gate;
+    AuthenticatedRequest(
+            Authenticator authenticator, Credential credential, String from, Consumer<StreamException> end) {
+        this.authenticator = authenticator;
         this.credential = credential;
         this.from = from;
         this.end = end;
     }
 
     /** Returns the caller. */
-    public Identity who() {
+    public Identity identity() {
         return credential.identity();
     }
 
@@ -35,19 +36,20 @@ public final class Admission implements AutoCloseable {
      *
      * @throws StreamException.Denied if the rules or the caller's ticket do not permit one of them
      */
-    public void demand(List<Demand> demands) {
+    public void authorize(List<RequiredPermission> permissions) {
         String ticketStream = credential.ticketStream();
         // Also for operations that require no permission.
-        if (ticketStream != null && !demands.equals(List.of(Demand.of(Permission.READ, ticketStream)))) {
+        if (ticketStream != null
+                && !permissions.equals(List.of(RequiredPermission.of(Permission.READ, ticketStream)))) {
             throw denied("this ticket only allows reading stream '%s'; send a bearer token".formatted(ticketStream));
         }
-        for (Demand each : demands) {
+        for (RequiredPermission each : permissions) {
             if (granted.contains(each)) {
                 continue;
             }
-            if (!each.isMet(gate.rules(), who())) {
-                throw denied(
-                        "%s may not %s; ask an administrator for an access rule".formatted(who().principal(), each));
+            if (!each.isMet(authenticator.rules(), identity())) {
+                throw denied("%s may not %s; ask an administrator for an access rule"
+                        .formatted(identity().principal(), each));
             }
             granted.add(each);
         }
@@ -59,42 +61,44 @@ public final class Admission implements AutoCloseable {
      * @throws StreamException.Denied if the caller may not read it, or has itself sent a ticket
      */
     public Ticket issueTicket(String stream) {
-        if (credential.ticketStream() != null || who().trusted()) {
+        if (credential.ticketStream() != null || identity().trusted()) {
             throw denied("a ticket can only be requested with a caller's bearer token or certificate");
         }
-        demand(List.of(Demand.of(Permission.READ, stream)));
-        return gate.issueTicket(credential, stream);
+        authorize(List.of(RequiredPermission.of(Permission.READ, stream)));
+        return authenticator.issueTicket(credential, stream);
     }
 
     private StreamException denied(String message) {
-        return gate.audited(who().principal(), from, new StreamException.Denied(Outcome.NOT_APPLIED, message));
+        return authenticator.audited(
+                identity().principal(), from, new StreamException.Denied(Outcome.NOT_APPLIED, message));
     }
 
-    /** Ends the request if it would no longer be admitted. What it has sent so far may have been applied. */
+    /** Ends the request if it would no longer be accepted. What it has sent so far may have been applied. */
     void recheck(long nowMillis) {
-        boolean expired = !who().trusted() && credential.hasExpired(nowMillis);
-        if (expired || !gate.hasTrustedKey(credential)) {
+        boolean expired = !identity().trusted() && credential.hasExpired(nowMillis);
+        if (expired || !authenticator.hasTrustedKey(credential)) {
             // Expiry and key rotation are routine: they are not audited, and clients retry with their new token.
-            if (gate.release(this)) {
+            if (authenticator.release(this)) {
                 String reason = expired ? "the token has expired" : "the key of the token is no longer trusted";
                 end.accept(new StreamException.Unavailable(Outcome.UNKNOWN, reason + "; retry with a new token", null));
             }
             return;
         }
         StreamException denial = lostAccess();
-        if (denial != null && gate.release(this)) {
-            end.accept(gate.audited(who().principal(), from, denial));
+        if (denial != null && authenticator.release(this)) {
+            end.accept(authenticator.audited(identity().principal(), from, denial));
         }
     }
 
     private @Nullable StreamException lostAccess() {
-        if (!gate.rules().knows(who())) {
-            return Gate.revoked(Outcome.UNKNOWN);
+        if (!authenticator.rules().knows(identity())) {
+            return Authenticator.revoked(Outcome.UNKNOWN);
         }
-        for (Demand each : granted) {
-            if (!each.isMet(gate.rules(), who())) {
+        for (RequiredPermission each : granted) {
+            if (!each.isMet(authenticator.rules(), identity())) {
                 return new StreamException.Denied(
-                        Outcome.UNKNOWN, "%s may no longer %s".formatted(who().principal(), each));
+                        Outcome.UNKNOWN,
+                        "%s may no longer %s".formatted(identity().principal(), each));
             }
         }
         return null;
@@ -103,6 +107,6 @@ public final class Admission implements AutoCloseable {
     /** Marks the request as finished. Idempotent. */
     @Override
     public void close() {
-        gate.release(this);
+        authenticator.release(this);
     }
 }

@@ -10,16 +10,16 @@ import io.daybook.namespace.access.StreamRules;
  * @param stream the name of the stream, or a prefix of names
  * @param below whether {@code stream} is a prefix, and the permission is required for all streams that have it
  */
-public record Demand(Permission permission, String stream, boolean below) {
+public record RequiredPermission(Permission permission, String stream, boolean below) {
 
     /** Requires {@code permission} for one stream. */
-    public static Demand of(Permission permission, String stream) {
-        return new Demand(permission, stream, false);
+    public static RequiredPermission of(Permission permission, String stream) {
+        return new RequiredPermission(permission, stream, false);
     }
 
     /** Requires {@code permission} for all streams whose names start with {@code prefix}. */
-    public static Demand ofAll(Permission permission, String prefix) {
-        return new Demand(permission, prefix, true);
+    public static RequiredPermission ofAll(Permission permission, String prefix) {
+        return new RequiredPermission(permission, prefix, true);
     }
 
     boolean isMet(StreamRules rules, Identity who) {

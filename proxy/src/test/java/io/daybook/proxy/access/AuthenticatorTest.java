@@ -27,7 +27,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class GateTest {
+class AuthenticatorTest {
     private static final long START_MILLIS = 1_800_000_000_000L;
     private static final TestSigner OLD = TestSigner.generate("secp256r1");
     private static final TestSigner NEW = TestSigner.generate("secp256r1");
@@ -62,21 +62,22 @@ class GateTest {
     @TempDir
     private Path directory;
 
-    private Gate gate(AccessConfig config) {
-        Gate gate = new Gate(config, false, clock);
-        gate.useRules(new StreamRules(RULES, List.of()));
-        gate.useProxyKey(namespaceKey);
-        return gate;
+    private Authenticator authenticator(AccessConfig config) {
+        Authenticator authenticator = new Authenticator(config, false, clock);
+        authenticator.useRules(new StreamRules(RULES, List.of()));
+        authenticator.useProxyKey(namespaceKey);
+        return authenticator;
     }
 
-    private Gate gate(Path... files) {
-        return gate(new AccessConfig(List.of(files), "daybook", Duration.ofDays(1)));
+    private Authenticator authenticator(Path... files) {
+        return authenticator(new AccessConfig(List.of(files), "daybook", Duration.ofDays(1)));
     }
 
-    private Gate gate(TestIssuer issuer) {
+    private Authenticator authenticator(TestIssuer issuer) {
         issuerUrl = issuer.url();
         Duration hour = Duration.ofHours(1);
-        return gate(new AccessConfig(List.of(), "daybook", Duration.ofDays(1), issuerUrl, null, null, hour, hour));
+        return authenticator(
+                new AccessConfig(List.of(), "daybook", Duration.ofDays(1), issuerUrl, null, null, hour, hour));
     }
 
     private Path file(String... keys) throws IOException {
@@ -89,13 +90,13 @@ class GateTest {
         return "Bearer " + signer.sign("ES256", ",'kid':'" + keyId + "'", claims.formatted(issuerUrl, ALICE));
     }
 
-    private Admission admit(Gate gate, String authorization) {
-        gate.awaitKeys(authorization).join();
-        return gate.admit(authorization, null, "127.0.0.1", ended::add);
+    private AuthenticatedRequest authenticate(Authenticator authenticator, String authorization) {
+        authenticator.awaitKeys(authorization).join();
+        return authenticator.authenticate(authorization, null, "127.0.0.1", ended::add);
     }
 
-    private String ticket(Gate gate) {
-        try (Admission caller = admit(gate, bearer(OLD, "old"))) {
+    private String ticket(Authenticator authenticator) {
+        try (AuthenticatedRequest caller = authenticate(authenticator, bearer(OLD, "old"))) {
             return Ticket.SCHEME + " " + caller.issueTicket("orders").text().reveal();
         }
     }
@@ -103,17 +104,19 @@ class GateTest {
     @Test
     void aVerifiedTokenIsCachedAcrossReloadsUntilItExpires() throws IOException {
         Path file = file(OLD_KEY);
-        Gate gate = gate(file);
+        Authenticator authenticator = authenticator(file);
         String token = bearer(OLD, "old");
-        Identity first = admit(gate, token).who();
+        Identity first = authenticate(authenticator, token).identity();
 
         Files.writeString(file, jwkSet(OLD_KEY, NEW_KEY));
-        gate.keys().reloadFiles();
-        assertThat(admit(gate, token.replace("Bearer ", "bEARER  ")).who()).isSameAs(first);
+        authenticator.keys().reloadFiles();
+        assertThat(authenticate(authenticator, token.replace("Bearer ", "bEARER  "))
+                        .identity())
+                .isSameAs(first);
 
         clock.advance(Duration.ofMinutes(90));
-        assertThatThrownBy(() -> admit(gate, token)).hasMessageContaining("has expired");
-        gate.recheck();
+        assertThatThrownBy(() -> authenticate(authenticator, token)).hasMessageContaining("has expired");
+        authenticator.recheck();
         assertThat(ended).hasSize(2).hasOnlyElementsOfType(Unavailable.class);
     }
 
@@ -121,36 +124,38 @@ class GateTest {
     void aBrokenFileKeepsItsKeysAndDoesNotHoldUpTheOthers() throws IOException {
         Path broken = file(NEW_KEY);
         Path rotated = file(OLD_KEY);
-        Gate gate = gate(broken, rotated);
+        Authenticator authenticator = authenticator(broken, rotated);
 
         Files.writeString(broken, "{\"keys\":[");
         Files.writeString(rotated, jwkSet(OLD.jwk(",'use':'enc'")));
-        gate.keys().reloadFiles();
+        authenticator.keys().reloadFiles();
 
-        admit(gate, bearer(NEW, "new"));
-        assertThatThrownBy(() -> admit(gate, bearer(OLD, "old"))).isInstanceOf(Unauthenticated.class);
+        authenticate(authenticator, bearer(NEW, "new"));
+        assertThatThrownBy(() -> authenticate(authenticator, bearer(OLD, "old")))
+                .isInstanceOf(Unauthenticated.class);
     }
 
     @Test
     void anUnknownKeyIdCausesOneDownloadPerBackoff() throws IOException {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY);
-            Gate gate = gate(issuer);
-            gate.keys().download().join();
-            admit(gate, bearer(OLD, "old"));
+            Authenticator authenticator = authenticator(issuer);
+            authenticator.keys().download().join();
+            authenticate(authenticator, bearer(OLD, "old"));
             assertThat(issuer.downloads()).isEqualTo(1);
 
             issuer.publish(OLD_KEY, NEW_KEY);
-            admit(gate, bearer(NEW, "new"));
+            authenticate(authenticator, bearer(NEW, "new"));
             for (int i = 0; i < 5; i++) {
                 String unknown = bearer(NEW, "unknown-" + i);
-                assertThatThrownBy(() -> admit(gate, unknown)).hasMessageContaining("key id (kid) is unknown");
+                assertThatThrownBy(() -> authenticate(authenticator, unknown))
+                        .hasMessageContaining("key id (kid) is unknown");
             }
             assertThat(issuer.downloads()).isEqualTo(2);
 
             clock.advance(TrustedKeys.DOWNLOAD_BACKOFF);
             issuer.publish(NEW.jwk(",'kid':'third'"));
-            admit(gate, bearer(NEW, "third"));
+            authenticate(authenticator, bearer(NEW, "third"));
             assertThat(issuer.downloads()).isEqualTo(3);
         }
     }
@@ -159,20 +164,20 @@ class GateTest {
     void removingAKeyEndsItsCachedTokensTicketsAndSessions() throws IOException {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY, NEW_KEY);
-            Gate gate = gate(issuer);
+            Authenticator authenticator = authenticator(issuer);
             String token = bearer(OLD, "old");
-            String ticket = ticket(gate);
-            admit(gate, token);
-            admit(gate, ticket);
-            admit(gate, bearer(NEW, "new"));
+            String ticket = ticket(authenticator);
+            authenticate(authenticator, token);
+            authenticate(authenticator, ticket);
+            authenticate(authenticator, bearer(NEW, "new"));
 
             issuer.publish(NEW_KEY);
-            gate.keys().download().join();
-            gate.recheck();
+            authenticator.keys().download().join();
+            authenticator.recheck();
 
             assertThat(ended).hasSize(2).allMatch(why -> why.getMessage().contains("no longer trusted"));
-            assertThatThrownBy(() -> admit(gate, token)).isInstanceOf(Unauthenticated.class);
-            assertThatThrownBy(() -> admit(gate, ticket)).isInstanceOf(Unauthenticated.class);
+            assertThatThrownBy(() -> authenticate(authenticator, token)).isInstanceOf(Unauthenticated.class);
+            assertThatThrownBy(() -> authenticate(authenticator, ticket)).isInstanceOf(Unauthenticated.class);
         }
     }
 
@@ -181,81 +186,83 @@ class GateTest {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY);
             issuer.respondWith(503);
-            Gate gate = gate(issuer);
-            assertThatThrownBy(() -> admit(gate, bearer(OLD, "old"))).isInstanceOf(Unavailable.class);
+            Authenticator authenticator = authenticator(issuer);
+            assertThatThrownBy(() -> authenticate(authenticator, bearer(OLD, "old")))
+                    .isInstanceOf(Unavailable.class);
 
             issuer.respondWith(200);
-            gate.keys().download().join();
+            authenticator.keys().download().join();
             issuer.respondWith(503);
-            gate.keys().download().join();
+            authenticator.keys().download().join();
 
-            admit(gate, bearer(OLD, "old"));
-            assertThatThrownBy(() -> admit(gate, bearer(NEW, "new"))).isInstanceOf(Unavailable.class);
+            authenticate(authenticator, bearer(OLD, "old"));
+            assertThatThrownBy(() -> authenticate(authenticator, bearer(NEW, "new")))
+                    .isInstanceOf(Unavailable.class);
         }
     }
 
     @Test
     void aTicketReadsOneStreamOnAnyProxyAndDoesNothingElse() throws IOException {
-        String ticket = ticket(gate(file(OLD_KEY)));
-        Gate other = gate(TestSigner.write(directory, TestSigner.pem("PUBLIC KEY", OLD.der())));
-        Admission reader = admit(other, ticket);
+        String ticket = ticket(authenticator(file(OLD_KEY)));
+        Authenticator other = authenticator(TestSigner.write(directory, TestSigner.pem("PUBLIC KEY", OLD.der())));
+        AuthenticatedRequest reader = authenticate(other, ticket);
 
-        reader.demand(List.of(Demand.of(Permission.READ, "orders")));
-        for (Demand more : List.of(
-                Demand.of(Permission.APPEND, "orders"),
-                Demand.of(Permission.CURSOR, "orders"),
-                Demand.of(Permission.READ, "orders/eu"),
-                Demand.ofAll(Permission.READ, "orders"))) {
-            assertThatThrownBy(() -> reader.demand(List.of(more))).isInstanceOf(Denied.class);
+        reader.authorize(List.of(RequiredPermission.of(Permission.READ, "orders")));
+        for (RequiredPermission more : List.of(
+                RequiredPermission.of(Permission.APPEND, "orders"),
+                RequiredPermission.of(Permission.CURSOR, "orders"),
+                RequiredPermission.of(Permission.READ, "orders/eu"),
+                RequiredPermission.ofAll(Permission.READ, "orders"))) {
+            assertThatThrownBy(() -> reader.authorize(List.of(more))).isInstanceOf(Denied.class);
         }
-        assertThatThrownBy(() -> reader.demand(List.of())).isInstanceOf(Denied.class);
+        assertThatThrownBy(() -> reader.authorize(List.of())).isInstanceOf(Denied.class);
         assertThatThrownBy(() -> reader.issueTicket("orders")).isInstanceOf(Denied.class);
-        assertThatThrownBy(() -> admit(other, bearer(OLD, "old")).issueTicket("payroll"))
+        assertThatThrownBy(() -> authenticate(other, bearer(OLD, "old")).issueTicket("payroll"))
                 .isInstanceOf(Denied.class);
         for (String confused : List.of(
                 ticket.replace("Ticket ", "Bearer "),
                 bearer(OLD, "old").replace("Bearer ", "Ticket "),
                 "Ticket " + other.proxyToken().reveal())) {
-            assertThatThrownBy(() -> admit(other, confused)).isInstanceOf(Unauthenticated.class);
+            assertThatThrownBy(() -> authenticate(other, confused)).isInstanceOf(Unauthenticated.class);
         }
     }
 
     @Test
     void aTicketExpiresAfterItsLifetimeOrWithItsToken() throws IOException {
-        Gate gate = gate(file(OLD_KEY));
-        String first = ticket(gate);
+        Authenticator authenticator = authenticator(file(OLD_KEY));
+        String first = ticket(authenticator);
         clock.advance(Duration.ofMinutes(59));
-        String second = ticket(gate);
-        admit(gate, first);
+        String second = ticket(authenticator);
+        authenticate(authenticator, first);
 
         clock.advance(Duration.ofMinutes(1));
-        gate.recheck();
+        authenticator.recheck();
         assertThat(ended).hasSize(1);
-        assertThatThrownBy(() -> admit(gate, first)).hasMessageContaining("ticket has expired");
-        admit(gate, second);
+        assertThatThrownBy(() -> authenticate(authenticator, first)).hasMessageContaining("ticket has expired");
+        authenticate(authenticator, second);
 
         clock.advance(Duration.ofMinutes(30));
-        assertThatThrownBy(() -> admit(gate, second)).hasMessageContaining("ticket has expired");
+        assertThatThrownBy(() -> authenticate(authenticator, second)).hasMessageContaining("ticket has expired");
     }
 
     @Test
     void aTicketIsRevokedWithItsTokenPrincipalOrRule() throws IOException {
-        Gate gate = gate(file(OLD_KEY));
+        Authenticator authenticator = authenticator(file(OLD_KEY));
         clock.advance(Duration.ofMinutes(1));
-        String ticket = ticket(gate);
-        List<Demand> read = List.of(Demand.of(Permission.READ, "orders"));
+        String ticket = ticket(authenticator);
+        List<RequiredPermission> read = List.of(RequiredPermission.of(Permission.READ, "orders"));
 
         for (StreamRules next : List.of(
                 new StreamRules(RULES, List.of(new Revoked("t1", "", START_MILLIS))),
                 new StreamRules(RULES, List.of(new Revoked("", ALICE, START_MILLIS + 1))),
                 StreamRules.NONE)) {
-            gate.useRules(new StreamRules(RULES, List.of()));
+            authenticator.useRules(new StreamRules(RULES, List.of()));
             ended.clear();
-            admit(gate, ticket).demand(read);
+            authenticate(authenticator, ticket).authorize(read);
 
-            gate.useRules(next);
+            authenticator.useRules(next);
             assertThat(ended).hasSize(1);
-            assertThatThrownBy(() -> admit(gate, ticket).demand(read))
+            assertThatThrownBy(() -> authenticate(authenticator, ticket).authorize(read))
                     .isInstanceOfAny(Unauthenticated.class, Denied.class);
         }
     }
