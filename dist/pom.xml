@@ -275,7 +275,7 @@
                     <data>
                       <src>${packages.archive}</src>
                       <type>archive</type>
-                      <includes>*/lib/**</includes>
+                      <includes>*/lib/**,*/proto/*</includes>
                       <mapper>
                         <type>perm</type>
                         <strip>1</strip>

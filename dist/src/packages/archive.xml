@@ -51,5 +51,10 @@
       <outputDirectory>.</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${project.basedir}/../proxy/protocol/src/main/protobuf/daybook.proto</source>
+      <outputDirectory>proto</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
 </assembly>

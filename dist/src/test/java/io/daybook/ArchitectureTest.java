@@ -193,6 +193,27 @@ final class ArchitectureTest {
             in("io.daybook..").except("io.daybook.proxy..").mayNotImport("io.grpc..");
 
     @ArchTest
+    static final ArchRule theProxyServiceKnowsNoTransport = in("io.daybook.proxy.service..", "io.daybook.proxy.owned..")
+            .mayNotImport(
+                    "com.linecorp.armeria..",
+                    "io.grpc..",
+                    "io.netty..",
+                    "com.google.protobuf..",
+                    "io.daybook.proxy.proto..",
+                    "io.daybook.proxy.grpc..",
+                    "io.daybook.proxy.http..",
+                    "io.daybook.proxy.peer..",
+                    "io.daybook.proxy.transport..");
+
+    /** An adapter that reached streams without the service would bypass authorization and limits. */
+    @ArchTest
+    static final ArchRule protocolAdaptersOnlyTranslate = in("io.daybook.proxy.grpc..", "io.daybook.proxy.http..")
+            .mayNotImport(describe(
+                    "a class that reaches streams",
+                    type -> Set.of("Namespace", "LogStream", "Serving", "OwnedStreams", "StreamRequests", "SharedTails")
+                            .contains(type.getSimpleName())));
+
+    @ArchTest
     static final ArchRule onlyHttpServersUseArmeria = in("io.daybook..")
             .except("io.daybook.proxy..", "io.daybook.admin..")
             .mayNotImport("com.linecorp.armeria..");

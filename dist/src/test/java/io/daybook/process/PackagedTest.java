@@ -82,6 +82,22 @@ class PackagedTest {
                 .hasSize(1000)
                 .endsWith("1000");
         assertThat(ran.output()).contains("<title>");
+
+        Ran protos = LauncherTest.run(directory, """
+                dpkg-deb -x '%s'/daybook_*.deb installed &&
+                cmp tree/proxy/protocol/src/main/protobuf/daybook.proto empty/daybook-*/proto/daybook.proto &&
+                cmp tree/proxy/protocol/src/main/protobuf/daybook.proto installed/usr/share/daybook/proto/daybook.proto
+                """.formatted(built.output().strip()));
+        assertThat(protos.code()).as(protos.errors()).isZero();
+    }
+
+    @Test
+    void theArchiveIsBuiltWithTheProtoFile() throws IOException {
+        Matcher source = Pattern.compile("<source>\\$\\{project.basedir}/(.*/daybook.proto)</source>")
+                .matcher(Files.readString(Path.of("src/packages/archive.xml")));
+
+        assertThat(source.find()).isTrue();
+        assertThat(Path.of(source.group(1))).content().contains("package daybook.v1;");
     }
 
     private static int freePort() throws IOException {

@@ -10,13 +10,16 @@ import io.daybook.stream.StreamException.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What one proxy asks another. Addresses are URLs, as {@code http://10.0.0.7:3180}. Each call fails with Unavailable, the outcome unknown, if that proxy does not answer. Safe from any thread. */
+/**
+ * The calls that move streams between proxies. Addresses are URLs, such as {@code http://10.0.0.7:3180}. A call fails
+ * with Unavailable and an unknown outcome if the proxy does not respond. Safe from any thread.
+ */
 public interface OtherProxies {
 
     /** How often a request can be forwarded. The limit ends loops while a stream moves between proxies. */
     int HOPS_MAX = 2;
 
-    /** Nobody answers. */
+    /** For a proxy that is alone: every call fails. */
     OtherProxies NONE = new OtherProxies() {
         @Override
         public CompletableFuture<Void> take(String address, String stream, boolean handed) {
@@ -40,19 +43,22 @@ public interface OtherProxies {
     };
 
     /**
-     * Has the proxy at {@code address} become the owner of a stream that is free. Fails with Owned if another process has it, and with Unavailable if that proxy takes none.
+     * Makes the proxy at {@code address} the owner of a stream that has none. Fails with Owned if another process owns
+     * it, and with Unavailable if that proxy accepts no streams.
      *
-     * @param handed whether the caller had the stream, so that the other may wait for what it has just asked about it: else both would wait for each other
+     * @param handed whether the caller has owned the stream until now. Only then may the other proxy wait for its own
+     *     pending offer of the stream; otherwise both could wait for each other.
      */
     CompletableFuture<Void> take(String address, String stream, boolean handed);
 
-    /** Has the proxy at {@code address}, which owns the stream, hand it to the one at {@code to}. Fails as {@link #take} does. */
+    /** Moves a stream from its owner at {@code address} to the proxy at {@code to}. Fails as {@link #take} does. */
     CompletableFuture<Void> give(String address, String stream, String to);
 
     /**
-     * Has the proxy at {@code address}, which owns the stream, append for a caller of ours. Appends fail with Unavailable, the outcome certain, if it could not be reached.
+     * Forwards a client's session to the stream's owner at {@code address}. If the owner is unreachable, appends fail
+     * with Unavailable and the outcome NOT_APPLIED.
      *
-     * @param hops how many proxies, this one included, have handed them on
+     * @param hops how many proxies have forwarded the session, including this one
      */
     default Appends appends(String address, Target stream, int hops) {
         return new Appends() {
@@ -67,6 +73,6 @@ public interface OtherProxies {
         };
     }
 
-    /** How the proxy at {@code address} is doing. */
+    /** Returns the state of the proxy at {@code address}. */
     CompletableFuture<ProxyState> state(String address);
 }

@@ -9,7 +9,7 @@ import io.daybook.stream.StreamWriter;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What refusals are worth: those of a writer that may have lost its stream without knowing, and those that say where the stream is. */
+/** Creates and checks the failures that depend on which proxy owns a stream. */
 public final class Refusals {
     private Refusals() {}
 
@@ -19,14 +19,15 @@ public final class Refusals {
                 new StreamOwner("", proxy, 0), "the stream is with the proxy at %s; ask that one".formatted(proxy));
     }
 
-    /** What a proxy says that takes no streams. */
+    /** Returns the failure of a proxy that is draining or shutting down. */
     static StreamException ending() {
         return new StreamException.Unavailable(
                 Outcome.NOT_APPLIED, "this proxy takes no streams now; ask another one", null);
     }
 
     /**
-     * {@code refusal}, unless we are not the owner any more. An owner who has slept while others went on judges by what it knew before: nothing is stored on its word, but it would refuse what the stream would take.
+     * Fails with {@code refusal} after confirming that this proxy still owns the stream. A former owner with stale state
+     * cannot store anything, but could refuse an append that the stream would accept.
      */
     static <T> CompletableFuture<T> confirmed(StreamWriter writer, Throwable refusal) {
         if (!(refusal instanceof StreamException known) || !Redirects.restsOnWhatIsStored(known)) {
@@ -38,7 +39,7 @@ public final class Refusals {
         });
     }
 
-    /** That our ownership has ended, for a request that was not stored; null if {@code failure} says something else. */
+    /** If {@code failure} reports the end of ownership, returns it with the outcome NOT_APPLIED; otherwise null. */
     private static @Nullable StreamException ended(Throwable failure) {
         String message = String.valueOf(failure.getMessage());
         if (failure instanceof StreamException.OwnershipLost lost) {
@@ -49,7 +50,7 @@ public final class Refusals {
                 : null;
     }
 
-    /** Whether {@code failure} says that our ownership has ended, and that nothing was stored. */
+    /** Returns whether {@code failure} reports that ownership has ended, and that nothing was stored. */
     static boolean ownershipEnded(Throwable failure) {
         return (failure instanceof StreamException.Closed || failure instanceof StreamException.OwnershipLost)
                 && ((StreamException) failure).outcome() == Outcome.NOT_APPLIED;

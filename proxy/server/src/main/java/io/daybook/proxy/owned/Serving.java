@@ -5,12 +5,12 @@ import io.daybook.namespace.Namespace;
 import io.daybook.stream.Records;
 
 /**
- * What a proxy serves, for all kinds of requests.
+ * The parts of a running proxy that its service is built on.
  *
  * @param namespace the streams
- * @param owned appends to them
- * @param tails lets many follow them
- * @param loop for timers
+ * @param owned the streams that this proxy owns
+ * @param tails the readers that followers share
+ * @param loop runs timers
  */
 public record Serving(Namespace namespace, OwnedStreams owned, SharedTails tails, Loop loop) {
 

@@ -7,10 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Something to do with a stream that is ours.
+ * A request that needs the writer of a stream.
  *
- * @param bytes how much it holds while it waits
- * @param again whether to try once more where our ownership turns out to have ended before anything was done
+ * @param bytes how much memory it holds while it waits
+ * @param again whether to retry once if ownership turns out to have ended before the request had any effect
  */
 record StreamTask<T>(
         Target target,

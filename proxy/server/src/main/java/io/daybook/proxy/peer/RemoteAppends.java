@@ -20,14 +20,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Appends of somebody else, in one session with the proxy that owns the stream. It begins with the first append. Safe from any thread. */
+/**
+ * A client's append session, forwarded to the proxy that owns the stream. The call starts with the first append. Safe
+ * from any thread.
+ */
 final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
     private final String address;
     private final DataStub proxy;
     private final Target target;
     private final int hops;
-    private final Turns turns =
-            new Turns(CommonPools.workerGroup().next()); // what follows is for those whose turn it is
+    private final Turns turns = new Turns(CommonPools.workerGroup().next()); // guards the fields below
     private final ArrayDeque<CompletableFuture<AppendResult>> answers = new ArrayDeque<>();
     private @Nullable StreamObserver<AppendRequest> requests;
     private @Nullable StreamException ended;
@@ -66,7 +68,7 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
         turns.run(() -> answers.remove().complete(Messages.result(response)));
     }
 
-    /** Behind a failure nothing is stored, so all have the same outcome. */
+    /** Nothing is stored after a failure, so all pending appends have the same outcome. */
     @Override
     public void onError(Throwable thrown) {
         turns.run(() -> end(ProxyCalls.failure(address, thrown)));
