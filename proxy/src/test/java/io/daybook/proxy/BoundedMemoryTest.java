@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -205,12 +206,15 @@ class BoundedMemoryTest {
     }
 
     @Test
-    void anAppendSessionCanSendMoreThanTheBudgetInTotal() throws Exception {
+    void anAppendSessionIsChargedOnlyForItsRequestsInFlight() throws Exception {
         send(request("session").PUT(BodyPublishers.noBody()));
+        AtomicInteger responses = new AtomicInteger();
         CompletableFuture<Void> ended = new CompletableFuture<>();
         StreamObserver<AppendRequest> session = DataGrpc.newStub(channel).appendSession(new StreamObserver<>() {
             @Override
-            public void onNext(AppendResponse response) {}
+            public void onNext(AppendResponse response) {
+                responses.incrementAndGet();
+            }
 
             @Override
             public void onError(Throwable failure) {
@@ -228,8 +232,10 @@ class BoundedMemoryTest {
         for (int i = 0; i < 30; i++) {
             session.onNext(request.build());
         }
-        session.onCompleted();
 
+        Awaiting.until("all appends are acknowledged", () -> responses.get() == 30);
+        awaitNothingHeld();
+        session.onCompleted();
         Awaiting.real(ended);
     }
 

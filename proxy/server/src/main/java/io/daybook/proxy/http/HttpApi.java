@@ -134,7 +134,9 @@ public final class HttpApi implements HttpService {
             return whole.content().array();
         });
         CompletableFuture<byte[]> decoded = body.isCompressed()
-                ? received.thenApplyAsync(body::decode, context.blockingTaskExecutor())
+                ? received.thenApplyAsync(
+                        content -> body.decode(content, bytes -> RequestMemory.add(context, bytes)),
+                        context.blockingTaskExecutor())
                 : received.thenApply(body::decode);
         return decoded.thenCompose(content -> {
             RequestMemory.set(context, content.length);
