@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * compiler then does not notice an implementation that lacks the method, so this test does.
  */
 final class UnsupportedDefaultsTest {
-    /** The proxy's gRPC protocol has no call for these, as docs/proxy.md says. The last three are internal. */
+    /** The proxy's gRPC protocol has no call for these, as docs/proxy-client.md says. The last three are internal. */
     private static final List<String> NOT_THROUGH_PROXIES = List.of(
             "ProxyNamespace.find",
             "ProxyNamespace.processes",

@@ -46,7 +46,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The port on which a proxy serves HTTP and gRPC, and its admin port. It binds before the namespace is opened, because
- * the namespace publishes its address; until {@link #serve} it responds with 503. {@link ProxyProcess} runs these steps.
+ * the namespace publishes its address; until {@link #serve} it responds with 503. {@link ProxyProcess} runs these
+ * steps.
  *
  * <p>Thread-safe. {@link #listen} and {@link #close} block.
  */

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Counts a proxy's requests by what they ask for and how they end. Each thread that serves connections has meters of its own. */
+/** Counts a proxy's requests by kind and status. Each event loop has its own metrics. */
 final class RequestMetrics {
     private final Metrics metrics;
     private final Set<String> calls;
