@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.RequestHeaders;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.proxy.RunningProxies;
 import io.daybook.proxy.proto.AdminGrpc;
@@ -50,6 +56,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -384,6 +391,30 @@ class GrpcApiTest {
         awaitOpenReaders(0);
     }
 
+    /** A gRPC library would report the deadline by itself, so this test speaks HTTP/2. */
+    @Test
+    void theProxyReportsAnExpiredTimeLimitAsDeadlineExceeded() {
+        create("expired");
+        byte[] poll = read("expired").setWaitMs(300_000).build().toByteArray();
+        byte[] frame = ByteBuffer.allocate(5 + poll.length)
+                .put((byte) 0)
+                .putInt(poll.length)
+                .put(poll)
+                .array();
+        RequestHeaders headers = RequestHeaders.builder(HttpMethod.POST, "/daybook.v1.Data/Read")
+                .add("content-type", "application/grpc")
+                .add("grpc-timeout", "100m")
+                .build();
+
+        for (HttpRequest request :
+                List.of(HttpRequest.of(headers, HttpData.wrap(frame)), HttpRequest.streaming(headers))) {
+            AggregatedHttpResponse response = Awaiting.real(
+                    WebClient.of(url.replace("http:", "h2c:")).execute(request).aggregate());
+
+            assertThat(response.headers().getInt("grpc-status")).isEqualTo(Status.Code.DEADLINE_EXCEEDED.value());
+        }
+    }
+
     /** The proxy stops reading commits while they wait for a cursor that another call holds. */
     @Test
     void aStalledSessionLeavesRoomOnItsConnection() throws Exception {
@@ -510,7 +541,8 @@ class GrpcApiTest {
 
             for (Received<?, ?> call : List.of(poll, watch, session)) {
                 assertThat(call.end()).isEqualTo(Status.Code.UNAVAILABLE);
-                assertThat(call.failure).hasMessageContaining("shutting down");
+                // From the proxy itself, not from a lost connection.
+                assertThat(call.failure).hasMessageMatching("this proxy is (shutting down|stopping);.*");
             }
         } finally {
             stopping.shutdownNow();

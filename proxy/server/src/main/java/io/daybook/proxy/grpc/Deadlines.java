@@ -1,13 +1,17 @@
 package io.daybook.proxy.grpc;
 
 import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.RequestContext;
 import com.linecorp.armeria.common.grpc.protocol.GrpcHeaderNames;
 import com.linecorp.armeria.common.util.TimeoutMode;
+import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.proxy.service.ServiceLimits;
+import io.grpc.Status;
 import io.netty.util.AttributeKey;
 import java.time.Duration;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Gives unary calls without a deadline a time limit. A deadline that the client has set is never changed. */
 final class Deadlines {
@@ -30,6 +34,16 @@ final class Deadlines {
         }
         context.setAttr(DEFAULTED, true);
         return request.withHeaders(request.headers().toBuilder().set(GrpcHeaderNames.GRPC_TIMEOUT, DEFAULT_TIMEOUT));
+    }
+
+    /**
+     * Returns DEADLINE_EXCEEDED for a call whose time limit has passed, and otherwise null. Armeria would report
+     * CANCELLED, as if the client had ended the call.
+     */
+    static @Nullable Status statusIfExpired(RequestContext context, Throwable cause) {
+        return context.isTimedOut() || cause instanceof RequestTimeoutException
+                ? Status.DEADLINE_EXCEEDED.withDescription("the call did not complete within its time limit")
+                : null;
     }
 
     /** Replaces the default time limit of a call, if it has that. */

@@ -86,6 +86,7 @@ public final class GrpcApi {
                 .addService(health.build())
                 .addService(ProtoReflectionServiceV1.newInstance())
                 .addService(LegacyReflection.delegatingTo(this::method))
+                .exceptionHandler((context, status, cause, trailers) -> Deadlines.statusIfExpired(context, cause))
                 .maxRequestMessageLength(ServiceLimits.REQUEST_BYTES_MAX)
                 .build();
     }
