@@ -7,7 +7,6 @@ import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -20,13 +19,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class Committer {
     private final StreamCursor cursor;
-    private final @Nullable Executor autoCommitTimer;
+    private final ConsumerOptions options;
 
     /** All records before this offset have been processed. Guarded by this, as are the next two fields. */
     private long processed;
 
     private long submitted;
-    private boolean autoCommitScheduled;
+
+    /** Completes when the next auto-commit is due. Cancelling it removes the timer, which refers to the client. */
+    private @Nullable CompletableFuture<Boolean> autoCommitTimer;
 
     private volatile @Nullable StreamException loss;
     private volatile @Nullable Failure unreported;
@@ -38,10 +39,7 @@ final class Committer {
         this.cursor = cursor;
         this.processed = cursor.offset();
         this.submitted = processed;
-        this.autoCommitTimer = options.autoCommit()
-                ? CompletableFuture.delayedExecutor(
-                        Deadline.nanos(options.autoCommitInterval()), TimeUnit.NANOSECONDS, Runnable::run)
-                : null;
+        this.options = options;
     }
 
     /** Starts to watch the cursor. Calls {@code onLoss} when it is taken over or deleted. */
@@ -67,21 +65,26 @@ final class Committer {
 
     /** Notes that the application has processed the records before {@code offset}. */
     void markProcessed(long offset) {
-        if (autoCommitTimer == null) {
+        if (!options.autoCommit()) {
             return;
         }
         synchronized (this) {
             processed = Math.max(processed, offset);
-            if (processed > submitted && !autoCommitScheduled) {
-                autoCommitScheduled = true;
-                autoCommitTimer.execute(this::flush);
+            if (processed > submitted && autoCommitTimer == null) {
+                CompletableFuture<Boolean> timer = new CompletableFuture<>();
+                autoCommitTimer = timer;
+                timer.thenRun(this::flush);
+                timer.completeOnTimeout(true, Deadline.nanos(options.autoCommitInterval()), TimeUnit.NANOSECONDS);
             }
         }
     }
 
     /** Starts the auto-commit that is pending, if there is one. */
     synchronized void flush() {
-        autoCommitScheduled = false;
+        if (autoCommitTimer != null) {
+            autoCommitTimer.cancel(false);
+            autoCommitTimer = null;
+        }
         if (processed > submitted) {
             commitInBackground(processed);
         }

@@ -1,5 +1,7 @@
 package io.daybook.base.metrics;
 
+import io.daybook.base.exec.IsolatedLoop;
+import io.daybook.base.exec.Loop;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -18,8 +20,11 @@ public final class MetersByLoop<M> {
         this.make = make;
     }
 
-    /** The meters that only {@code loop} writes, which runs one task at a time. */
+    /**
+     * Returns the metrics that only {@code loop} writes. An {@link IsolatedLoop} gets those of its shared loop: entries
+     * are never removed, and there is a view for every reader and writer.
+     */
     public M of(Executor loop) {
-        return made.computeIfAbsent(loop, first -> make.get());
+        return made.computeIfAbsent(loop instanceof Loop view ? IsolatedLoop.unwrap(view) : loop, first -> make.get());
     }
 }
