@@ -85,6 +85,7 @@ async function follow(name, changed) {
   const { signal } = one.left;
   let next = Math.max(one.info.head, one.info.tail - BEFORE);
   const told = (event, data) => {
+    if (event === "position") return;
     if (event === "open") one.trouble = undefined;
     if (event === "end") one.ended = "The stream is sealed: nothing follows.";
     if (event === "failure") one.trouble = data.detail;

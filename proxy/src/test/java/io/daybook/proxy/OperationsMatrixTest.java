@@ -477,8 +477,9 @@ class OperationsMatrixTest {
                                     ? Status.Code.UNAUTHENTICATED
                                     : Status.Code.PERMISSION_DENIED);
         }
-        boolean brokenOff = Awaiting.real(events.handle((response, failure) -> failure != null));
-        assertThat(brokenOff).isTrue();
+        assertThat(Awaiting.real(events).body())
+                .contains("event: failure\ndata: {\"code\":\"UNAUTHENTICATED\"")
+                .endsWith("}\n\n");
     }
 
     /** A revocation must end many sessions within 5 s. */

@@ -157,7 +157,25 @@ class EventStreamTest {
         List<Event> events = all(url, id);
 
         assertThat(events.get(0).id()).isEqualTo(Integer.toString(first));
-        assertThat(events.get(events.size() - 2).data()).contains("\"text\":\"b\"");
+        assertThat(events.get(events.size() - 3).data()).contains("\"text\":\"b\"");
+    }
+
+    @Test
+    void aClientThatIgnoresBlocksWithoutDataGetsTheFullIdAtTheStartAndAfterEachRecord() throws Exception {
+        String url = create("positions", "a\nb");
+        send("POST", "positions:seal", "");
+
+        try (Events response = new Events(url)) {
+            String stream =
+                    response.response.headers().firstValue("Daybook-Stream-Id").orElseThrow();
+            List<Event> events = response.remaining();
+
+            assertThat(events)
+                    .extracting(event -> event.name() + " " + event.id().replace(stream, "S"))
+                    .containsExactly(
+                            "position -1@S", "message 0", "position 0@S", "message 1", "position 1@S", "end 1@S");
+            assertThat(events.get(2).data()).isEqualTo("{\"next\":1}");
+        }
     }
 
     @Test
@@ -184,7 +202,7 @@ class EventStreamTest {
             }
         }
         assertThat(status(url, "0")).isEqualTo(204);
-        assertThat(all(url, "")).extracting(Event::name).containsExactly("message", "end");
+        assertThat(all(url, "")).extracting(Event::name).containsExactly("position", "message", "position", "end");
     }
 
     @ParameterizedTest
@@ -202,9 +220,9 @@ class EventStreamTest {
 
         List<Event> events = all(url, id);
 
-        assertThat(events).extracting(Event::name).containsExactly("gap", "message", "end");
+        assertThat(events).extracting(Event::name).containsExactly("gap", "message", "position", "end");
         assertThat(events.get(0).data()).isEqualTo("{\"from\":0,\"to\":2,\"reason\":\"TRUNCATED\"}");
-        assertThat(all(url, events.get(0).id())).extracting(Event::name).containsExactly("message", "end");
+        assertThat(all(url, events.get(0).id())).extracting(Event::name).containsExactly("message", "position", "end");
         assertThat(status(url + "?from=0")).isEqualTo(400);
     }
 
@@ -243,8 +261,8 @@ class EventStreamTest {
 
         List<Event> events = all(url);
 
-        assertThat(events).extracting(Event::name).containsExactly("message", "end");
-        assertThat(events.get(0).data()).contains(text);
+        assertThat(events).extracting(Event::name).containsExactly("position", "message", "position", "end");
+        assertThat(events.get(1).data()).contains(text);
     }
 
     @Test

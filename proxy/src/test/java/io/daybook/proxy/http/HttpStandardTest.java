@@ -304,6 +304,25 @@ class HttpStandardTest {
     }
 
     @Test
+    void failuresNameTheRemediesOfTheHttpApi() throws Exception {
+        create("remedies", "");
+        String records = "remedies/records?producer=p&epoch=1&sequence=";
+        assertProblem(send("POST", records + 3, "a", TYPE, TEXT), 400, "does not know producer 'p'");
+        send("POST", records + 0, "a", TYPE, TEXT);
+        assertProblem(
+                send("POST", records + 2, "a", TYPE, TEXT), 400, "producer 'p' sent sequence 2, but 1 comes next");
+        String oldEpoch = "{\"records\":[{\"text\":\"a\"}],\"producer\":{\"id\":\"p\",\"sequence\":0}}";
+        assertProblem(send("POST", "remedies/records", oldEpoch, TYPE, JSON), 400, "producer 'p' of stream");
+
+        String put = "PUT /v1/streams/remedies/cursors/c";
+        assertProblem(get("remedies/records?cursor=c"), 404, put);
+        assertProblem(get("remedies/records?cursor=c", "Accept", "text/event-stream"), 404, put);
+        assertProblem(get("remedies/cursors/c"), 404, put);
+        send("PUT", "remedies/cursors/c", "{\"offset\":1}");
+        assertProblem(send("PUT", "remedies/cursors/c", "{\"offset\":0}"), 400, "rewind");
+    }
+
+    @Test
     void readsFromATimeOrTheLastRecords() throws Exception {
         assertThat(text("abc/records?since=2000-01-01T00:00:00Z&minOffset=3")).isEqualTo("a\nb\nc\n");
         assertThat(text("abc/records?since=2999-01-01T00:00:00Z")).isEmpty();

@@ -45,9 +45,36 @@ class QueryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "_=1", "t=1&t=2", "ts=1", "v=3", "cb=1", "nocache", "0.123", "utm_source=%FF", "&&"})
+    @ValueSource(
+            strings = {
+                "",
+                "_=1",
+                "t=1&t=2",
+                "ts=1",
+                "v=3",
+                "cb=1",
+                "nocache",
+                "experiment=1",
+                "0.123",
+                "utm_source=%FF",
+                "&&"
+            })
     void ignoresWhatMeansNothing(String query) {
         assertThat(start(query)).isEqualTo(StartPosition.head());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"expect", "exp", "expectOffset", "exp_off", "expectedVersion", "prod", "sequ"})
+    void anAppendRejectsAbbreviations(String name) {
+        assertThatThrownBy(() -> Query.parse("/?" + name + "=1", Route.APPEND_RECORDS))
+                .hasMessageContaining("'" + name + "'")
+                .hasMessageContaining("expectedOffset");
+    }
+
+    @Test
+    void aTimeInSecondsIsRejected() {
+        assertThatThrownBy(() -> start("since=1798297458")).hasMessageContaining("send since=1798297458000");
+        assertThat(start("since=0")).isEqualTo(StartPosition.time(Instant.EPOCH));
     }
 
     @Test

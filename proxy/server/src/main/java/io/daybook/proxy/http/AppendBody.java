@@ -15,8 +15,14 @@ import java.util.Objects;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The records and options of an append, parsed from its body and query. */
-record AppendBody(List<LogRecord> records, AppendOptions options) {
+/**
+ * The records and options of an append, parsed from its body and query.
+ *
+ * @param producerName the producer's id as the client has sent it; empty if there is none
+ */
+record AppendBody(List<LogRecord> records, AppendOptions options, String producerName) {
+    private record NamedProducer(String name, ProducerSequence sequence) {}
+
     /** More than fit into the largest batch. The limit keeps a body of empty lines from filling the heap. */
     private static final int RECORDS_MAX = 200_000;
 
@@ -28,6 +34,7 @@ record AppendBody(List<LogRecord> records, AppendOptions options) {
      */
     static AppendBody parse(String type, byte[] body, Query query) {
         AppendOptions options = options(query);
+        String producer = query.get(Parameter.PRODUCER, "");
         if (type.equals(MediaTypes.JSON) || type.equals(MediaTypes.NDJSON)) {
             query.reject(
                     "applies only to text and binary bodies; set the field in each record",
@@ -35,10 +42,11 @@ record AppendBody(List<LogRecord> records, AppendOptions options) {
                     Parameter.TXID);
         }
         AppendBody append = switch (type) {
-            case MediaTypes.JSON -> JsonInput.parse(body, in -> readJson(in, options));
-            case MediaTypes.NDJSON -> new AppendBody(readNdjson(body), options);
-            case MediaTypes.TEXT -> new AppendBody(withKeyAndTxid(readText(body), query), options);
-            case MediaTypes.BINARY -> new AppendBody(withKeyAndTxid(List.of(LogRecord.of(body)), query), options);
+            case MediaTypes.JSON -> JsonInput.parse(body, in -> readJson(in, options, producer));
+            case MediaTypes.NDJSON -> new AppendBody(readNdjson(body), options, producer);
+            case MediaTypes.TEXT -> new AppendBody(withKeyAndTxid(readText(body), query), options, producer);
+            case MediaTypes.BINARY ->
+                new AppendBody(withKeyAndTxid(List.of(LogRecord.of(body)), query), options, producer);
             default -> throw new IllegalArgumentException("not a type of append bodies: " + type);
         };
         require(!append.records().isEmpty(), "the body contains no record; send at least one");
@@ -128,10 +136,12 @@ record AppendBody(List<LogRecord> records, AppendOptions options) {
         return true;
     }
 
-    private static AppendBody readJson(JsonInput in, AppendOptions fromQuery) throws IOException {
+    private static AppendBody readJson(JsonInput in, AppendOptions fromQuery, String producerInQuery)
+            throws IOException {
         in.requireObject("the body");
         List<LogRecord> records = new ArrayList<>();
         AppendOptions options = fromQuery;
+        String producerName = producerInQuery;
         for (String field = in.nextField(); field != null; field = in.nextField()) {
             switch (field) {
                 case "records" -> readRecords(in, records);
@@ -146,9 +156,10 @@ record AppendBody(List<LogRecord> records, AppendOptions options) {
                     options = options.withFence(fence);
                 }
                 case "producer" -> {
-                    ProducerSequence producer = readProducer(in);
-                    requireAgreement(field, fromQuery.producer(), null, producer);
-                    options = options.withProducer(producer);
+                    NamedProducer producer = readProducer(in);
+                    requireAgreement(field, fromQuery.producer(), null, producer.sequence());
+                    options = options.withProducer(producer.sequence());
+                    producerName = producer.name();
                 }
                 // A page that was read can be appended as it is. These fields describe the stream that it came from.
                 case "next", "nextString", "tail", "tailString" -> in.stringOrNumber(field);
@@ -159,7 +170,7 @@ record AppendBody(List<LogRecord> records, AppendOptions options) {
                             "records, expectedOffset, fence or producer, such as {\"records\":[{\"text\":\"hello\"}]}");
             }
         }
-        return new AppendBody(records, options);
+        return new AppendBody(records, options, producerName);
     }
 
     private static void requireAgreement(
@@ -181,7 +192,7 @@ record AppendBody(List<LogRecord> records, AppendOptions options) {
         }
     }
 
-    private static ProducerSequence readProducer(JsonInput in) throws IOException {
+    private static NamedProducer readProducer(JsonInput in) throws IOException {
         in.requireObject("producer");
         String name = "";
         long epoch = 0;
@@ -194,6 +205,6 @@ record AppendBody(List<LogRecord> records, AppendOptions options) {
                 default -> throw JsonInput.unknownField(field, "id, epoch or sequence");
             }
         }
-        return producer(name, epoch, sequence);
+        return new NamedProducer(name, producer(name, epoch, sequence));
     }
 }

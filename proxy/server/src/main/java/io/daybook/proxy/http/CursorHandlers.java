@@ -33,20 +33,21 @@ final class CursorHandlers {
     }
 
     CompletableFuture<HttpResponse> describe(Exchange exchange) {
-        return exchange.cancellable(cursors.get(
-                        exchange.caller(), exchange.stream(), exchange.target().item()))
-                .thenApply(CursorHandlers::described);
+        String cursor = exchange.target().item();
+        CompletableFuture<CursorStatus> found =
+                exchange.cancellable(cursors.get(exchange.caller(), exchange.stream(), cursor));
+        return Remedies.forCursor(found, exchange.streamName(), cursor).thenApply(CursorHandlers::described);
     }
 
     CompletableFuture<HttpResponse> commit(Exchange exchange, byte[] body) {
         Commit commit = JsonInput.parse(body, CursorHandlers::readCommit);
-        return exchange.cancellable(cursors.commit(
+        return Remedies.forCommit(exchange.cancellable(cursors.commit(
                         exchange.caller(),
                         exchange.stream(),
                         exchange.target().item(),
                         commit.offset(),
                         commit.rewind(),
-                        commit.takeOver()))
+                        commit.takeOver())))
                 .thenApply(CursorHandlers::described);
     }
 

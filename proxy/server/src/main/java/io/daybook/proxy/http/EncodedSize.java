@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Upper bounds of the size of a record in a response, which are reserved before the record is encoded. */
 final class EncodedSize {
-    private static final int FIELDS_BYTES = 256;
+    private static final int FIELDS_BYTES = 320;
     private static final int HEADER_FIELDS_BYTES = 48;
 
     private EncodedSize() {}

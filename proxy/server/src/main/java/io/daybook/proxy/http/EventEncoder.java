@@ -44,8 +44,13 @@ final class EventEncoder {
 
     private String positionBlock() {
         idSent = true;
-        String event = format == IdFormat.FULL ? "event: position\ndata: {\"next\":" + next + "}\n" : "";
-        return retryField() + idField() + event + "\n";
+        // A client that tracks bare offsets already has this id.
+        return retryField() + (format == IdFormat.OFFSET ? idField() + "\n" : positionEvent());
+    }
+
+    /** The event has data because some clients, such as the npm package eventsource, ignore an id without any. */
+    private String positionEvent() {
+        return idField() + "event: position\ndata: {\"next\":" + next + "}\n\n";
     }
 
     /** Returns the events of a page, or a heartbeat if it has none. */
@@ -60,7 +65,7 @@ final class EventEncoder {
             next = record.offset() + 1;
             out.writeBytes(utf8("id: " + record.offset() + (format == IdFormat.FULL ? "@" + stream : "") + "\ndata: "));
             out.writeBytes(RecordJson.toBytes(record));
-            out.writeBytes(utf8(format == IdFormat.OFFSET_THEN_FULL ? "\n\n" + idField() + "\n" : "\n\n"));
+            out.writeBytes(utf8(format == IdFormat.OFFSET_THEN_FULL ? "\n\n" + positionEvent() : "\n\n"));
         }
         if (out.size() == 0) {
             out.writeBytes(utf8(idSent ? ":\n\n" : positionBlock()));

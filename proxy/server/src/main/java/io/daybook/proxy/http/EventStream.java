@@ -24,8 +24,10 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.netty.util.AttributeKey;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Serves one request that follows a stream as server-sent events. It reads the next page only when the previous one has
  * been written, so a slow client holds one page at most.
  *
- * <p>Thread safety: {@link #open} is safe from any thread. An instance belongs to the event loop of its connection.
+ * <p>Thread safety: the static methods are safe from any thread. An instance belongs to its connection's event loop.
  */
 final class EventStream {
     /** The headers of every event stream. They keep caches and reverse proxies from holding events back. */
@@ -45,6 +47,8 @@ final class EventStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventStream.class);
     private static final int PAGE_RECORDS = 1_000;
+    private static final long REVOKED_DRAIN_SECONDS = 2;
+    private static final AttributeKey<EventStream> STARTED = AttributeKey.valueOf(EventStream.class, "STARTED");
 
     private final ServiceRequestContext context;
     private final LiveReader reader;
@@ -98,12 +102,37 @@ final class EventStream {
                         context.eventLoop()));
     }
 
+    /**
+     * Ends the event stream of a request whose caller has lost access. No further page is sent.
+     *
+     * @return false if the request has not started an event stream
+     */
+    static boolean revoke(ServiceRequestContext context, StreamException reason) {
+        EventStream stream = context.ownAttr(STARTED);
+        if (stream == null) {
+            return false;
+        }
+        context.eventLoop().execute(() -> stream.endRevoked(reason));
+        return true;
+    }
+
+    private void endRevoked(StreamException reason) {
+        reader.close();
+        // The reservation stays as it is, because it may cover a page that is still being written.
+        if (out.tryWrite(HttpData.wrap(encoder.failure(reason)))) {
+            out.close();
+        }
+        // A client cannot keep its request open by not reading. This has no effect on a completed response.
+        context.eventLoop().withoutContext().schedule(() -> out.abort(), REVOKED_DRAIN_SECONDS, TimeUnit.SECONDS);
+    }
+
     /** Status 204 is the standard's way to tell EventSource that nothing will follow. */
     private static HttpResponse stopReconnecting() {
         return HttpResponse.of(ResponseHeaders.of(HttpStatus.NO_CONTENT, HttpHeaderNames.CACHE_CONTROL, "no-store"));
     }
 
     private HttpResponse start(ResumePoint resume) {
+        context.setAttr(STARTED, this);
         CloseDelimitedResponse.install(context);
         writes.onWritten(this::onWritten);
         out.write(HEADERS.toBuilder()
@@ -115,6 +144,9 @@ final class EventStream {
     }
 
     private void send(byte[] events, boolean last) {
+        if (!out.isOpen()) {
+            return;
+        }
         Responses.sending(context, memory, events.length);
         for (HttpData slice : Responses.slices(events)) {
             if (!out.tryWrite(slice)) {
@@ -138,6 +170,9 @@ final class EventStream {
     private void onWritten() {
         if (!handedOver || writes.isWriting()) {
             StalledClients.watch(context, memory.reservation());
+            return;
+        }
+        if (!out.isOpen()) {
             return;
         }
         handedOver = false;

@@ -76,14 +76,18 @@ public final class HttpApi implements HttpService {
         }
     }
 
-    /** Serves a request for as long as its caller is permitted. A response that has started is aborted then. */
+    /**
+     * Serves a request for as long as its caller is permitted. After that, an event stream ends with a failure event,
+     * and any other response that has started is aborted.
+     */
     private HttpResponse serveAuthenticated(
             ServiceRequestContext context, HttpRequest request, Route route, Target target) {
         CompletableFuture<HttpResponse> result = new CompletableFuture<>();
         HttpResponse response = HttpResponse.of(result);
         Caller caller = RequestCallers.authenticate(authenticator, context, revoked -> {
-            if (!result.complete(Problems.of(revoked))) {
-                response.abort(revoked);
+            if (!result.complete(Problems.of(revoked)) && !EventStream.revoke(context, revoked)) {
+                // Without a cause, which the server would log as a bug.
+                response.abort();
             }
         });
         context.log().whenComplete().thenRun(() -> {

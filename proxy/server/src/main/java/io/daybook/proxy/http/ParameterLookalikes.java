@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 
 /**
  * Recognizes query parameters that a client evidently expects to have an effect: the API's own parameters and fields,
- * the names that similar APIs use for them, and misspellings. Case, punctuation and subscripts are disregarded.
+ * the names that similar APIs use for them, abbreviations and misspellings. Case, punctuation and subscripts are
+ * disregarded.
  */
 final class ParameterLookalikes {
     private static final List<String> BODY_FIELDS = List.of(
@@ -68,6 +69,8 @@ final class ParameterLookalikes {
             "consumer",
             "commit",
             "expected",
+            "expectedVersion",
+            "ifOffset",
             "producerId",
             "producerEpoch",
             "producerSequence",
@@ -80,6 +83,16 @@ final class ParameterLookalikes {
     /** Shorter names are one edit away from too many unrelated words. */
     private static final int MISSPELT_LENGTH_MIN = 5;
 
+    /** Shorter beginnings of a word collide with cache busters. */
+    private static final int ABBREVIATION_LENGTH_MIN = 3;
+
+    private static final Pattern WORD_START = Pattern.compile("(?=[A-Z])");
+    private static final List<List<String>> PARAMETER_WORDS = Arrays.stream(Parameter.values())
+            .map(parameter -> WORD_START
+                    .splitAsStream(parameter.queryName())
+                    .map(word -> word.toLowerCase(Locale.ROOT))
+                    .toList())
+            .toList();
     private static final Pattern SEPARATORS = Pattern.compile("[^a-z0-9]|\\d+]");
     private static final Set<String> PARAMETERS =
             normalize(Arrays.stream(Parameter.values()).map(Parameter::queryName));
@@ -92,6 +105,7 @@ final class ParameterLookalikes {
         String normalized = normalize(name);
         return PARAMETERS.contains(normalized)
                 || OTHERS.contains(normalized)
+                || PARAMETER_WORDS.stream().anyMatch(words -> isAbbreviation(normalized, words))
                 || PARAMETERS.stream().anyMatch(parameter -> isMisspelling(normalized, parameter));
     }
 
@@ -101,6 +115,22 @@ final class ParameterLookalikes {
 
     private static String normalize(String name) {
         return SEPARATORS.matcher(name.toLowerCase(Locale.ROOT)).replaceAll("");
+    }
+
+    /** Returns whether a name consists of the beginnings of the first words, such as expect or expOffset. */
+    private static boolean isAbbreviation(String name, List<String> words) {
+        if (words.isEmpty()) {
+            return false;
+        }
+        String word = words.get(0);
+        for (int length = ABBREVIATION_LENGTH_MIN; length <= word.length(); length++) {
+            if (name.startsWith(word.substring(0, length))
+                    && (name.length() == length
+                            || isAbbreviation(name.substring(length), words.subList(1, words.size())))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns whether two adjacent letters are swapped or, in a longer name, one is added, missing or wrong. */

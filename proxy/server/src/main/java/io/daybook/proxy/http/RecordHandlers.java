@@ -18,6 +18,7 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestMemory;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -62,8 +63,10 @@ final class RecordHandlers {
         RequestMemory.add(
                 exchange.context(),
                 (long) RECORD_OBJECT_BYTES * append.records().size());
-        return service.writes()
-                .append(exchange.caller(), exchange.stream(), append.records(), append.options())
+        CompletableFuture<Appended> written =
+                service.writes().append(exchange.caller(), exchange.stream(), append.records(), append.options());
+        ProducerSequence producer = append.options().producer();
+        return (producer == null ? written : Remedies.forProducer(written, append.producerName(), producer))
                 .thenApply(RecordHandlers::appended);
     }
 
@@ -84,7 +87,10 @@ final class RecordHandlers {
 
     CompletableFuture<HttpResponse> read(Exchange exchange) {
         StartPosition from = StartPositions.parse(exchange.query());
-        return exchange.responseType().equals(MediaTypes.EVENTS) ? follow(exchange, from) : readPage(exchange, from);
+        CompletableFuture<HttpResponse> response =
+                exchange.responseType().equals(MediaTypes.EVENTS) ? follow(exchange, from) : readPage(exchange, from);
+        String cursor = exchange.query().get(Parameter.CURSOR);
+        return cursor == null ? response : Remedies.forCursor(response, exchange.streamName(), cursor);
     }
 
     private CompletableFuture<HttpResponse> follow(Exchange exchange, StartPosition from) {

@@ -29,7 +29,7 @@ record ResumePoint(@Nullable StartPosition start, boolean reconnects, IdFormat f
 
     /** The ids that a response uses. */
     enum IdFormat {
-        /** Each record has its offset as id. A block without data then sets the id to {@code OFFSET@STREAM}. */
+        /** Each record has its offset as id. A position event then sets the id to {@code OFFSET@STREAM}. */
         OFFSET_THEN_FULL,
         /** Only offsets, for a client that resumes from an offset that it has tracked itself. */
         OFFSET,

@@ -13,6 +13,10 @@ final class StartPositions {
             List.of(Parameter.FROM, Parameter.SINCE, Parameter.LAST, Parameter.CURSOR, Parameter.FROM_TXID);
     private static final int DATE_LENGTH = "2026-01-31".length();
 
+    // As seconds, these numbers are the years 2001 to 5138. As milliseconds, they are 1970 to 1973.
+    private static final long EVIDENT_SECONDS_MIN = 1_000_000_000L;
+    private static final long EVIDENT_SECONDS_MAX = 100_000_000_000L;
+
     private StartPositions() {}
 
     /**
@@ -57,7 +61,13 @@ final class StartPositions {
 
     private static Instant time(String value) {
         if (value.matches("\\d+")) {
-            return Instant.ofEpochMilli(Integers.parse("since", value, 0, Long.MAX_VALUE));
+            long millis = Integers.parse("since", value, 0, Long.MAX_VALUE);
+            if (millis >= EVIDENT_SECONDS_MIN && millis <= EVIDENT_SECONDS_MAX) {
+                throw new StreamException.Invalid(
+                        "since is in milliseconds since 1970, but %d looks like seconds; send since=%d or an RFC 3339 time"
+                                .formatted(millis, millis * 1_000));
+            }
+            return Instant.ofEpochMilli(millis);
         }
         // RFC 3339 allows a space instead of the T. Any other space is the + of an offset that was not escaped.
         String text = value.indexOf(' ') == DATE_LENGTH ? value.replaceFirst(" ", "T") : value;

@@ -1,0 +1,76 @@
+package io.daybook.proxy.http;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+
+/**
+ * Restates failures in the terms of the HTTP API. Their messages come from layers that know neither its fields nor the
+ * names of producers. Codes and outcomes stay the same, and other failures pass through.
+ */
+final class Remedies {
+    private Remedies() {}
+
+    /** For a commit of a cursor. */
+    static <T> CompletableFuture<T> forCommit(CompletableFuture<T> commit) {
+        return restate(commit, failure -> {
+            String message = String.valueOf(failure.getMessage());
+            if (failure instanceof StreamException.Invalid && message.endsWith("reset it to go back")) {
+                return new StreamException.Invalid(withRemedy(message, "send \"rewind\":true to move it back"));
+            }
+            if (failure instanceof StreamException.CursorFenced) {
+                return new StreamException.CursorFenced(
+                        withRemedy(message, "stop that consumer, or send \"takeOver\":true to fence it"));
+            }
+            return failure;
+        });
+    }
+
+    /** For a request that needs {@code cursor} to exist. */
+    static <T> CompletableFuture<T> forCursor(CompletableFuture<T> request, String stream, String cursor) {
+        return restate(request, failure -> {
+            if (failure instanceof StreamException.NotFound
+                    && String.valueOf(failure.getMessage()).contains("has no cursor")) {
+                String path =
+                        "/v1/streams/" + PercentEncoding.encode(stream) + "/cursors/" + PercentEncoding.encode(cursor);
+                return new StreamException.NotFound(
+                        "stream %s has no cursor '%s'; create it with PUT %s and a body such as {\"offset\":0}"
+                                .formatted(stream, cursor, path));
+            }
+            return failure;
+        });
+    }
+
+    /** For an append by the producer {@code name}, which the stream knows only by a hash. */
+    static <T> CompletableFuture<T> forProducer(CompletableFuture<T> append, String name, ProducerSequence sent) {
+        return restate(append, failure -> {
+            String message = String.valueOf(failure.getMessage())
+                    .replace("producer " + sent.producer(), "producer '" + name + "'");
+            if (failure instanceof StreamException.SequenceGap gap) {
+                return new StreamException.SequenceGap(
+                        gap.expected(),
+                        "producer '%s' sent sequence %d, but %d comes next; send that sequence first, or start a higher epoch at sequence 0"
+                                .formatted(name, sent.sequence(), gap.expected()));
+            }
+            if (failure instanceof StreamException.UnknownProducer) {
+                return new StreamException.UnknownProducer(message);
+            }
+            return failure instanceof StreamException.ProducerFenced
+                    ? new StreamException.ProducerFenced(message)
+                    : failure;
+        });
+    }
+
+    /** Replaces the advice after the last semicolon. */
+    private static String withRemedy(String message, String remedy) {
+        int advice = message.lastIndexOf("; ");
+        return (advice < 0 ? message : message.substring(0, advice)) + "; " + remedy;
+    }
+
+    private static <T> CompletableFuture<T> restate(CompletableFuture<T> operation, UnaryOperator<Throwable> restated) {
+        return operation.exceptionallyCompose(
+                thrown -> CompletableFuture.failedFuture(restated.apply(Futures.cause(thrown))));
+    }
+}

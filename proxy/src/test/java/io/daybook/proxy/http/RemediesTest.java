@@ -1,0 +1,22 @@
+package io.daybook.proxy.http;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.stream.StreamException;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** A real commit waits for the holder before it fails. {@link HttpStandardTest} covers the other remedies. */
+class RemediesTest {
+    @Test
+    void aCommitOfAHeldCursorNamesTakeOver() {
+        CompletableFuture<Void> commit = CompletableFuture.failedFuture(
+                new StreamException.CursorFenced("cursor 'c' is held by a consumer; take the cursor over"));
+
+        assertThatThrownBy(Remedies.forCommit(commit)::join)
+                .cause()
+                .isInstanceOf(StreamException.CursorFenced.class)
+                .hasMessage(
+                        "cursor 'c' is held by a consumer; stop that consumer, or send \"takeOver\":true to fence it");
+    }
+}
