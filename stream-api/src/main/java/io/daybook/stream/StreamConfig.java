@@ -81,11 +81,17 @@ public record StreamConfig(
                 "records of %s are outside 1B to 4MiB",
                 recordSizeMax);
         Check.argument(
-                batchSizeMax.bytes() >= recordSizeMax.bytes() + (64 << 10)
-                        && batchSizeMax.bytes() <= (4 << 20) + (64 << 10),
-                "batches of %s are outside 64KiB above the record size, %s, and 4MiB + 64KiB",
+                batchSizeMax.bytes() <= (4 << 20) + (64 << 10),
+                "the batch size of %s is too large; set it to at most 4160KiB",
+                batchSizeMax);
+        DataSize batchSizeMin = DataSize.bytes(recordSizeMax.bytes() + (64 << 10));
+        Check.argument(
+                batchSizeMax.bytes() >= batchSizeMin.bytes(),
+                "the batch size (%s) must exceed the record size (%s) by 64KiB or more; set the batch size to at least"
+                        + " %s, or lower the record size",
                 batchSizeMax,
-                recordSizeMax);
+                recordSizeMax,
+                batchSizeMin);
     }
 
     /**
