@@ -34,6 +34,7 @@ import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
+import io.daybook.proxy.proto.TruncateRequest;
 import io.daybook.proxy.proto.WatchRequest;
 import io.daybook.proxy.proto.WatchResponse;
 import io.daybook.proxy.server.ProxyConfig;
@@ -322,6 +323,63 @@ class GrpcApiTest {
         calls.forEach((field, call) -> assertFails(Status.Code.INVALID_ARGUMENT, field, call));
         assertThat(hold("ranges", CursorRequest.newBuilder().setLease(1)).end())
                 .isEqualTo(Status.Code.INVALID_ARGUMENT);
+    }
+
+    @Test
+    void aProducerNeedsANameOrANumber() {
+        create("anonymous");
+        AppendRequest.Builder append = append("anonymous", 1, 1);
+        LastSequenceRequest.Builder last = LastSequenceRequest.newBuilder().setStream("anonymous");
+        String message = "neither a name nor a number";
+
+        for (Producer.Builder producer :
+                List.of(Producer.newBuilder(), Producer.newBuilder().setName(""))) {
+            assertFails(
+                    Status.Code.INVALID_ARGUMENT,
+                    message,
+                    () -> data.append(append.setProducer(producer).build()));
+        }
+        assertFails(
+                Status.Code.INVALID_ARGUMENT,
+                message,
+                () -> data.lastSequence(last.clone().setProducerName("").build()));
+
+        assertThat(data.append(append.setProducer(Producer.newBuilder().setNumber(0))
+                                .build())
+                        .getFirstOffset())
+                .isZero();
+        assertThat(data.lastSequence(last.setProducer(0).build()).getSequence()).isZero();
+    }
+
+    @Test
+    void truncateAndConfigureNeedTheirArgument() {
+        create("unchanged");
+        TruncateRequest.Builder truncate = TruncateRequest.newBuilder().setStream("unchanged");
+
+        assertFails(Status.Code.INVALID_ARGUMENT, "before is required", () -> admin.truncate(truncate.build()));
+        assertFails(
+                Status.Code.INVALID_ARGUMENT,
+                "before is required",
+                () -> admin.truncate(
+                        truncate.setBefore(Position.getDefaultInstance()).build()));
+        assertFails(
+                Status.Code.INVALID_ARGUMENT,
+                "after is required",
+                () -> admin.configure(
+                        ConfigureRequest.newBuilder().setStream("unchanged").build()));
+        admin.truncate(truncate.setBefore(Position.newBuilder().setPlace(Position.Place.HEAD))
+                .build());
+    }
+
+    @Test
+    void aRecordSizeThatDoesNotFitABatchNamesTheBatchSizeToSet() {
+        Config.Builder config = Config.newBuilder().setRecordSizeMax(4 << 20);
+
+        assertFails(
+                Status.Code.INVALID_ARGUMENT,
+                "set the batch size to at least 4160KiB",
+                () -> create("large-records", config));
+        create("large-records", config.setBatchSizeMax(4160 << 10));
     }
 
     @Test

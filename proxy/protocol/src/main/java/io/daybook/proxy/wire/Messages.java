@@ -244,11 +244,20 @@ public final class Messages {
         }
         if (request.hasProducer()) {
             Producer producer = request.getProducer();
-            long who = producer.hasNumber() ? producer.getNumber() : ProducerSequence.idOf(producer.getName());
+            long who = producer.hasNumber() ? producer.getNumber() : producerId(producer.getName());
             options = options.withProducer(
                     checked(() -> new ProducerSequence(who, producer.getEpoch(), producer.getSequence())));
         }
         return options;
+    }
+
+    /** Converts the name of a producer. Throws Invalid if it is empty, since unrelated clients would share it. */
+    public static long producerId(String name) {
+        if (name.isEmpty()) {
+            throw new StreamException.Invalid(
+                    "the producer has neither a name nor a number; set one that no other client of the stream uses");
+        }
+        return ProducerSequence.idOf(name);
     }
 
     /** Returns an append request that does not name its stream yet. */

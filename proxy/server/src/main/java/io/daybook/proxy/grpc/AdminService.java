@@ -17,6 +17,7 @@ import io.daybook.proxy.proto.TailResponse;
 import io.daybook.proxy.proto.TruncateRequest;
 import io.daybook.proxy.proto.WatchRequest;
 import io.daybook.proxy.proto.WatchResponse;
+import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.wire.Messages;
@@ -42,13 +43,16 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         OptionalLong version = Requests.optional(request.hasNameVersion(), request.getNameVersion());
         CallResults.unary(
                 client,
-                (service, caller) -> service.streams()
-                        .configure(
-                                caller,
-                                stream,
-                                Requests.settings(request.getBefore()),
-                                Requests.settings(request.getAfter()),
-                                version),
+                (service, caller) -> {
+                    caller.authorize(Action.CONFIGURE, stream.name());
+                    return service.streams()
+                            .configure(
+                                    caller,
+                                    stream,
+                                    Requests.settings(request.getBefore()),
+                                    Requests.newSettings(request),
+                                    version);
+                },
                 Messages::of);
     }
 
@@ -107,13 +111,16 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         OptionalLong clientTime = Requests.optional(request.hasClientTimeMs(), request.getClientTimeMs());
         CallResults.unary(
                 client,
-                (service, caller) -> service.streams()
-                        .truncate(
-                                caller,
-                                stream,
-                                Messages.start(request.getBefore()),
-                                request.getFixedPositionOnly(),
-                                clientTime),
+                (service, caller) -> {
+                    caller.authorize(Action.TRUNCATE, stream.name());
+                    return service.streams()
+                            .truncate(
+                                    caller,
+                                    stream,
+                                    Requests.truncationPoint(request),
+                                    request.getFixedPositionOnly(),
+                                    clientTime);
+                },
                 Messages::of);
     }
 

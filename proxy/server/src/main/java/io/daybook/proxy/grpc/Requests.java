@@ -3,9 +3,12 @@ package io.daybook.proxy.grpc;
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.DigestType;
 import io.daybook.proxy.proto.Config;
+import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.LastSequenceRequest;
+import io.daybook.proxy.proto.Position;
 import io.daybook.proxy.proto.ReadRequest;
+import io.daybook.proxy.proto.TruncateRequest;
 import io.daybook.proxy.service.FollowQuery;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.ServiceLimits;
@@ -14,7 +17,7 @@ import io.daybook.proxy.service.StreamSettings;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CursorOptions;
-import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.TxidMode;
@@ -74,7 +77,22 @@ final class Requests {
         if (request.getProducer() != 0) {
             throw new StreamException.Invalid("set either producer or producer_name, not both");
         }
-        return ProducerSequence.idOf(request.getProducerName());
+        return Messages.producerId(request.getProducerName());
+    }
+
+    static StartPosition truncationPoint(TruncateRequest request) {
+        if (request.getBefore().getAtCase() == Position.AtCase.AT_NOT_SET) {
+            throw new StreamException.Invalid(
+                    "before is required; set it to the first record to keep, such as {\"offset\":100}");
+        }
+        return Messages.start(request.getBefore());
+    }
+
+    static StreamSettings newSettings(ConfigureRequest request) {
+        if (!request.hasAfter()) {
+            throw new StreamException.Invalid("after is required; set in it the fields that you want to change");
+        }
+        return settings(request.getAfter());
     }
 
     static CursorOptions cursorOptions(CursorRequest request) {
