@@ -161,6 +161,35 @@ class AuthenticatorTest {
     }
 
     @Test
+    void aSignatureMismatchCausesOneDownloadPerBackoff() throws IOException {
+        try (TestIssuer issuer = new TestIssuer()) {
+            issuer.publish(OLD_KEY);
+            Authenticator authenticator = authenticator(issuer);
+            authenticator.keys().download().join();
+
+            issuer.publish(NEW.jwk(",'kid':'old'"));
+            authenticate(authenticator, bearer(NEW, "old"));
+            assertThatThrownBy(() -> authenticate(authenticator, bearer(OLD, "old")))
+                    .hasMessageContaining("signature does not match");
+            assertThat(issuer.downloads()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void aDeniedListNamesThePrefixesThatAreAllowed() throws IOException {
+        AuthenticatedRequest caller = authenticate(authenticator(file(OLD_KEY)), bearer(OLD, "old"));
+
+        for (String prefix : List.of("", "ord", "orders")) {
+            assertThatThrownBy(() -> caller.authorize(List.of(RequiredPermission.ofAll(Permission.DESCRIBE, prefix))))
+                    .isInstanceOf(Denied.class)
+                    .hasMessageContaining("to list streams, use the prefix 'orders/'");
+        }
+        assertThatThrownBy(() -> caller.authorize(List.of(RequiredPermission.ofAll(Permission.DESCRIBE, "pay"))))
+                .hasMessageNotContaining("orders");
+        caller.authorize(List.of(RequiredPermission.ofAll(Permission.DESCRIBE, "orders/")));
+    }
+
+    @Test
     void removingAKeyEndsItsCachedTokensTicketsAndSessions() throws IOException {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY, NEW_KEY);

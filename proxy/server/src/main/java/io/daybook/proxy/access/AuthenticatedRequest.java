@@ -2,6 +2,7 @@ package io.daybook.proxy.access;
 
 import io.daybook.namespace.access.Identity;
 import io.daybook.namespace.access.Permission;
+import io.daybook.namespace.access.StreamRules;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.List;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** An authenticated request in flight, with the permissions that it has used so far. Thread-safe. */
 public final class AuthenticatedRequest implements AutoCloseable {
+    private static final int HINTED_PREFIXES_MAX = 3;
+
     private final Authenticator authenticator;
     private final Credential credential;
     private final String from;
@@ -48,11 +51,30 @@ public final class AuthenticatedRequest implements AutoCloseable {
                 continue;
             }
             if (!each.isMet(authenticator.rules(), identity())) {
-                throw denied("%s may not %s; ask an administrator for an access rule"
-                        .formatted(identity().principal(), each));
+                throw denied("%s may not %s; %sask an administrator for an access rule"
+                        .formatted(identity().principal(), each, listingHint(each)));
             }
             granted.add(each);
         }
+    }
+
+    /** Names longer prefixes that the caller may list, or returns an empty string. */
+    private String listingHint(RequiredPermission denied) {
+        if (!denied.below() || denied.permission() != Permission.DESCRIBE) {
+            return "";
+        }
+        StreamRules rules = authenticator.rules();
+        List<String> allowed = rules.rules().stream()
+                .filter(rule -> rule.principal().equals(identity().principal())
+                        || rule.principal().equals(StreamRules.ANYBODY))
+                .map(rule -> rule.prefix().endsWith("/") ? rule.prefix() : rule.prefix() + "/")
+                .filter(prefix -> prefix.startsWith(denied.stream()))
+                .distinct()
+                .limit(HINTED_PREFIXES_MAX)
+                .toList();
+        return allowed.isEmpty()
+                ? ""
+                : "to list streams, use the prefix '%s', or ".formatted(String.join("' or '", allowed));
     }
 
     /**

@@ -113,7 +113,7 @@ final class CredentialVerifier {
         // In this order, so that a download that completes in between does not cause a permanent rejection.
         boolean incomplete = keys.isProviderFailing();
         List<TokenKey> trusted = keys.keys();
-        if (incomplete && signed.mayNeedNewerKey(trusted)) {
+        if (incomplete && !signed.namesOneOf(trusted) && signed.mayNeedNewerKey(trusted)) {
             throw keysUnavailable();
         }
         TokenVerifier.Verified result = verifier.verify(signed, trusted, now);

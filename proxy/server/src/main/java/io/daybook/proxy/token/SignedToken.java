@@ -71,11 +71,17 @@ public final class SignedToken {
         return null;
     }
 
-    /** Returns whether the token may have been signed by a key that its issuer has published after {@code keys}. */
+    /**
+     * Returns whether the token may have been signed by a key that its issuer has published after {@code keys}, under a
+     * new id or under the id of one of them.
+     */
     public boolean mayNeedNewerKey(List<TokenKey> keys) {
-        return !JWSAlgorithm.Family.HMAC_SHA.contains(jwt.getHeader().getAlgorithm())
-                && keysWithItsId(keys).isEmpty()
-                && findSigner(keys) == null;
+        return !JWSAlgorithm.Family.HMAC_SHA.contains(jwt.getHeader().getAlgorithm()) && findSigner(keys) == null;
+    }
+
+    /** Returns whether one of {@code keys} has the token's key id (kid). */
+    public boolean namesOneOf(List<TokenKey> keys) {
+        return !keysWithItsId(keys).isEmpty();
     }
 
     /** Explains why none of {@code keys} has signed the token. */
