@@ -37,7 +37,11 @@ final class BenchCommit implements Callable<Integer> {
     @Mixin
     private final OutputOptions output = new OutputOptions();
 
-    @Option(names = "--proxy", paramLabel = "HOST:PORT", description = "also measure through this proxy of the cluster")
+    @Option(
+            names = "--proxy",
+            paramLabel = "HOST:PORT",
+            converter = ProxyAddresses.class,
+            description = "also measure through this proxy of the cluster")
     private @Nullable String proxy;
 
     @Option(names = "--commits", paramLabel = "N", description = "commits or writes in each turn (default 5000)")

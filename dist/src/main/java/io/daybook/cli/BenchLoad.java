@@ -85,6 +85,7 @@ abstract class BenchLoad implements Callable<Integer> {
     @Option(
             names = "--proxy",
             paramLabel = "HOST:PORT",
+            converter = ProxyAddresses.class,
             description = "run the load again through this proxy of the cluster, for comparison; only for streams")
     private @Nullable String proxy;
 

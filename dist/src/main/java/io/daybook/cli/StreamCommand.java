@@ -119,6 +119,7 @@ final class StreamCommand extends Group {
         @Option(
                 names = "--proxy",
                 paramLabel = "HOST:PORT",
+                converter = ProxyAddresses.class,
                 description =
                         "go through this proxy, or one of several with commas between them, instead of to the cluster itself")
         private @Nullable String proxy;

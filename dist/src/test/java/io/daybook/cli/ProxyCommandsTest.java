@@ -81,6 +81,15 @@ class ProxyCommandsTest {
     }
 
     @Test
+    void aProxyAddressWithASchemeIsRefusedInTheTermsOfTheOption() {
+        String url = "http://" + first.address();
+        String message = "'%s' is not of the form HOST:PORT".formatted(url);
+
+        Ran.daybook("stream", "list", "--proxy", url).refused(ExitCode.USAGE, message);
+        Ran.daybook("bench", "commit", "--proxy", url).refused(ExitCode.USAGE, message);
+    }
+
+    @Test
     void optionsThatAProxyCannotHonourAreRefused() {
         String proxy = first.address().toString();
         Map.of("--namespace", "default", "--stream-root", "/other", "--metadata", uri)
