@@ -35,6 +35,15 @@ class DaybookTestTest {
         }
     }
 
+    @Test
+    void theApplicationSeesTheStreamsOfTheTest(TestCluster cluster) {
+        try (Daybook test = cluster.connect("default");
+                Daybook application = Daybook.connect(cluster.uri())) {
+            test.createIfMissing("invoices");
+            assertThat(application.list("invoices")).containsExactly("invoices");
+        }
+    }
+
     @Nested
     class InAClassOfItsOwn {
 
