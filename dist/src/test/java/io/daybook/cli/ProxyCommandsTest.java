@@ -1,12 +1,21 @@
 package io.daybook.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
+import io.daybook.namespace.Daybook;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamWriter;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -87,6 +96,23 @@ class ProxyCommandsTest {
 
         Ran.daybook("stream", "list", "--proxy", url).refused(ExitCode.USAGE, message);
         Ran.daybook("bench", "commit", "--proxy", url).refused(ExitCode.USAGE, message);
+    }
+
+    @Test
+    void anAppendThatWaitsForMoreBookiesLogsWhy() {
+        PrintStream log = System.err;
+        ByteArrayOutputStream logged = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(logged, true, UTF_8));
+        try (Daybook daybook = Daybook.connect(uri)) {
+            daybook.create("wide", StreamConfig.DEFAULT.withReplication(Replication.parse("5/5/3")));
+            StreamWriter writer = daybook.async().openWriter("wide").join();
+            writer.append(LogRecord.of("x"));
+            Awaiting.until("the cause is logged", () -> logged.toString(UTF_8).contains("needs 5 bookies"));
+            writer.abort();
+        } finally {
+            System.setErr(log);
+        }
+        assertThat(logged.toString(UTF_8)).containsOnlyOnce("stream=wide cannot open a segment");
     }
 
     @Test

@@ -75,6 +75,13 @@ public final class SegmentLedgers {
             @Nullable SegmentWriter old, TailState from, Deadline deadline, long pause, Promise<Successor> opened) {
         Futures.whenDone(create(), loop, (made, failure) -> {
             if (made == null) {
+                boolean firstAttempt = pause == OPEN_PAUSE_NANOS_MIN;
+                if (firstAttempt && !stopped && failure != null) {
+                    LOG.warn(
+                            "stream={} cannot open a segment; appends wait while it retries: {}",
+                            env.name(),
+                            failure.getMessage());
+                }
                 openLater(old, from, deadline, pause, opened, failure);
                 return;
             }
