@@ -65,6 +65,11 @@ class LifecycleContractTest extends ClientContract {
             assertThatFailureOf(results.get(1)).isInstanceOf(StreamException.Throttled.class);
             assertThatFailureOf(results.get(2)).isNull();
             assertThatFailureOf(results.get(3)).isNull();
+
+            if (kind == ClientKind.DIRECT) {
+                // This client is in the default namespace, which CompatibilityWithB5f88e7Test needs empty.
+                small.list("contract-").forEach(small::delete);
+            }
         }
     }
 
