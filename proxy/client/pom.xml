@@ -22,11 +22,21 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
+    <!-- The Netty modules of grpc-netty, which would otherwise reach applications in an older version -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http2</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-unix-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler-proxy</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency><!-- only to compile the deprecated ProxyClientConfig.links -->
       <groupId>com.linecorp.armeria</groupId>
       <artifactId>armeria-grpc</artifactId>
       <optional>true</optional>

@@ -13,6 +13,7 @@
   <logger name="com.linecorp.armeria.server.HttpServerPipelineConfigurator" level="ERROR" />
   <!-- Quote whole requests, with tokens and records, to whoever wants to see everything. -->
   <logger name="com.linecorp.armeria.logging.traffic" level="INFO" />
+  <logger name="io.grpc.netty" level="WARN" />
   <!-- The launcher sets daybook.deletions.level for servers. -->
   <logger name="io.daybook.deletions" level="${DAYBOOK_LOG_LEVEL:-${daybook.deletions.level:-WARN}}" />
   <root level="${DAYBOOK_LOG_LEVEL:-WARN}">

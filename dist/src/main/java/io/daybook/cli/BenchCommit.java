@@ -62,7 +62,7 @@ final class BenchCommit implements Callable<Integer> {
         }
         ClientOptions.Settings settings = client.read();
         String uri = metadata.choose(settings.cluster());
-        String stream = "bench-commit-%d-%d".formatted(ProcessHandle.current().pid(), SystemClock.INSTANCE.millis());
+        String stream = "bench-commit-%s-%s".formatted(ProcessHandle.current().pid(), SystemClock.INSTANCE.millis());
         try (Connection connection = Connection.open(uri, settings.client(), settings.streams());
                 BareZooKeeper zooKeeper =
                         new BareZooKeeper(MetadataUri.parse(uri).connectString());
