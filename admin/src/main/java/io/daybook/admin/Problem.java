@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseCompleteException;
+import com.linecorp.armeria.common.ShuttingDownException;
 import com.linecorp.armeria.common.TimeoutException;
 import com.linecorp.armeria.common.util.Exceptions;
 import com.linecorp.armeria.server.HttpStatusException;
@@ -79,6 +80,9 @@ public final class Problem {
         }
         if (Exceptions.isExpected(failure) || failure instanceof ResponseCompleteException) {
             return of(HttpStatus.SERVICE_UNAVAILABLE, "the connection ended"); // for a client that has gone
+        }
+        if (failure instanceof ShuttingDownException) {
+            return of(HttpStatus.SERVICE_UNAVAILABLE, "this server is shutting down; retry later");
         }
         if (failure instanceof TimeoutException) {
             return of(HttpStatus.GATEWAY_TIMEOUT, "there was no answer in time; ask again, or see the server's log");
