@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.ClosedSessionException;
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.ShuttingDownException;
 import com.linecorp.armeria.common.stream.AbortedStreamException;
 import com.linecorp.armeria.common.stream.CancelledSubscriptionException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
@@ -30,6 +31,11 @@ class ProblemsTest {
                         AbortedStreamException.get(),
                         CancelledSubscriptionException.get()))
                 .allMatch(failure -> render(failure).status().equals(HttpStatus.SERVICE_UNAVAILABLE));
+    }
+
+    @Test
+    void aRequestThatIsEndedByAShutdownCanBeRetried() {
+        assertThat(render(ShuttingDownException.get()).status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
     }
 
     @Test

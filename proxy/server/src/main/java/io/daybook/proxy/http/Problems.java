@@ -13,6 +13,7 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseCompleteException;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.ShuttingDownException;
 import com.linecorp.armeria.common.TimeoutException;
 import com.linecorp.armeria.common.util.Exceptions;
 import com.linecorp.armeria.server.HttpStatusException;
@@ -101,6 +102,7 @@ public final class Problems {
     private static boolean isDisconnect(Throwable failure) {
         return failure instanceof CancellationException
                 || failure instanceof ResponseCompleteException
+                || failure instanceof ShuttingDownException
                 || Exceptions.isStreamCancelling(failure)
                 || Exceptions.isExpected(failure);
     }
