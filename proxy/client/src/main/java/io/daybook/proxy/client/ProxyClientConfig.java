@@ -133,7 +133,7 @@ public record ProxyClientConfig(
      * Returns Armeria connections with this token and TLS, which the caller must close. Needs {@code armeria-grpc} on
      * the class path, which the client does not bring.
      *
-     * @deprecated the client no longer uses these connections; pass this configuration to {@code ProxyClient.connect}
+     * @deprecated the client does not use these connections; pass this configuration to {@code ProxyClient.connect}
      */
     @Deprecated
     public ProxyLinks links() {
