@@ -18,6 +18,8 @@
 
   <modules>
     <module>bom</module>
+    <module>ledger-core/base</module>
+    <module>ledger-core/sim</module>
     <module>ledger-core</module>
     <module>micrometer</module>
     <module>bookie</module>
@@ -29,8 +31,11 @@
     <module>proxy/client</module>
     <module>proxy/server</module>
     <module>proxy</module>
+    <module>simulation</module>
     <module>benchmarks</module>
+    <module>benchmarks/micro</module>
     <module>tutorials</module>
+    <module>cli</module>
     <module>dist</module>
     <module>shaded</module>
   </modules>
@@ -48,6 +53,7 @@
     <netty.version>4.2.18.Final</netty.version><!-- 4.2.19 and 4.2.20 lack their natives -->
     <protobuf.version>4.36.2</protobuf.version>
     <zookeeper.version>3.9.5</zookeeper.version>
+    <curator.version>5.9.0</curator.version>
     <slf4j.version>2.0.17</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <lz4.version>1.12.1</lz4.version>
@@ -92,6 +98,7 @@
     <errorprone.version>2.42.0</errorprone.version><!-- 2.43 and later want JDK 21 -->
     <!-- The advisory checks never fail a build and double the compile time, so they run only with -Dlong -->
     <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
+    <nullaway.level>ERROR</nullaway.level>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
 
@@ -132,6 +139,26 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-base</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-sim</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-simulation</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
         <artifactId>daybook-ledger-core</artifactId>
@@ -278,6 +305,36 @@
           </exclusion>
           <exclusion>
             <groupId>commons-logging</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.curator</groupId>
+        <artifactId>curator-framework</artifactId>
+        <version>${curator.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.apache.zookeeper</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.curator</groupId>
+        <artifactId>curator-test</artifactId>
+        <version>${curator.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.apache.zookeeper</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.junit.jupiter</groupId>
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
@@ -731,7 +788,7 @@
                   <compilerArgs>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne ${errorprone.warnings} -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.daybook -XepOpt:NullAway:UnannotatedSubPackages=io\.daybook\..*\.proto</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.warnings} -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:${nullaway.level} -XepOpt:NullAway:AnnotatedPackages=io.daybook -XepOpt:NullAway:UnannotatedSubPackages=io\.daybook\..*\.proto</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

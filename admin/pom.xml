@@ -182,5 +182,10 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

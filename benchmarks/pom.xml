@@ -10,7 +10,7 @@
 
   <artifactId>daybook-benchmarks</artifactId>
   <name>Daybook benchmarks</name>
-  <description>How fast it is: a load driver that the program carries, and hot paths one by one among the tests</description>
+  <description>The load generator and the comparisons behind the bench commands</description>
 
   <properties><!-- no library: never published -->
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -27,12 +27,6 @@
     <dependency>
       <groupId>io.daybook</groupId>
       <artifactId>daybook-bookie</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Tests only, where the JMH classes are: the program, which carries this module for its load drivers, needs none of it -->
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>
@@ -55,6 +49,11 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -64,48 +63,5 @@
         <directory>src/main/stock</directory>
       </resource>
     </resources>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths combine.children="append">
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
-    </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- What `daybook bench micro` runs: the jars that the classes of JMH need, in a folder -->
-      <id>micro</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>micro</id>
-                <goals>
-                  <goal>copy-dependencies</goal>
-                </goals>
-                <phase>package</phase>
-                <configuration>
-                  <includeScope>test</includeScope>
-                  <outputDirectory>${project.build.directory}/micro-lib</outputDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -17,6 +17,11 @@
     <dependencies>
       <dependency>
         <groupId>io.daybook</groupId>
+        <artifactId>daybook-base</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
         <artifactId>daybook-ledger-core</artifactId>
         <version>${project.version}</version>
       </dependency>

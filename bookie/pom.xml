@@ -50,6 +50,16 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.apache.curator</groupId>
+      <artifactId>curator-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <properties>

@@ -30,18 +30,17 @@ find_maven() {
 }
 
 # True when something that goes into the program is newer than the last build. Folders count too: that shows deletions.
-# Test sources matter to `simulate` alone. The stamp's time is that at which sources were read; it says in which folder the jars are, by name alone, so
+# The stamp's time is that at which sources were read; it says in which folder the jars are, by name alone, so
 # that a checkout can be moved or copied with what was built in it.
 stale() {
     lib=
     [ ! -f "$stamp" ] || read -r lib <"$stamp"
     [ -n "$lib" ] && [ -d "$app/$lib" ] || return 0
-    if [ "${1:-}" = simulate ]; then parts="src"; else parts="src/main"; fi
     changed=$(cd "$root" && {
         find pom.xml .mvn -newer "$stamp" -print
         for module in */pom.xml */*/pom.xml; do
             module=${module%/pom.xml}
-            [ ! -d "$module/$parts" ] || find "$module/pom.xml" "$module/$parts" -newer "$stamp" -print
+            [ ! -d "$module/src/main" ] || find "$module/pom.xml" "$module/src/main" -newer "$stamp" -print
         done
     } | head -n 1)
     [ -n "$changed" ]
@@ -154,15 +153,15 @@ run_micro() {
     lock
     say "building the benchmarks …"
     log=$app/micro.log
-    parts=$root/benchmarks/target/quick
+    parts=$root/benchmarks/micro/target/quick
     rm -rf "$parts/micro-lib"
     # shellcheck disable=SC2086
-    if ! (cd "$root" && mvn -q -B -DskipTests -Dquick -Pmicro ${DAYBOOK_MAVEN_OPTS:-} -pl benchmarks -am package) >"$log" 2>&1 </dev/null; then
+    if ! (cd "$root" && mvn -q -B -DskipTests -Dquick -Pmicro ${DAYBOOK_MAVEN_OPTS:-} -pl benchmarks/micro -am package) >"$log" 2>&1 </dev/null; then
         grep '^\[ERROR\]' "$log" | head -n 20 >&2
         fail "the build failed; its whole log is $log"
     fi
     unlock
-    exec "$java" -cp "$parts/test-classes:$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
+    exec "$java" -cp "$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
 }
 
 # A build of its own: packages run on every platform, and nobody else needs sources and Javadoc as jars.
@@ -233,14 +232,14 @@ if [ "${1:-}" = bench ] && [ "${2:-}" = compare ]; then
     esac
 fi
 
-if stale "${1:-}"; then
+if stale; then
     if [ -n "$lib" ] && [ -d "$app/$lib" ] && ! why=$(find_maven 2>&1); then
         # such as an image that the checkout was copied into
         say "the program is older than its sources and runs as it is: ${why#daybook: }"
     else
         find_maven
         lock
-        ! stale "${1:-}" || build
+        ! stale || build
         unlock
     fi
 fi

@@ -10,7 +10,7 @@
 
   <artifactId>daybook-dist</artifactId>
   <name>Daybook</name>
-  <description>The program: every command, assembled with what it needs</description>
+  <description>Packages the program, and holds the tests that cover the whole product</description>
 
   <properties><!-- no library: never published -->
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -29,15 +29,7 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
-      <artifactId>daybook-stream-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
       <artifactId>daybook-namespace</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-admin</artifactId>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
@@ -45,35 +37,11 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
-      <artifactId>daybook-benchmarks</artifactId>
+      <artifactId>daybook-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
-      <artifactId>daybook-tutorials</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>me.tongfei</groupId>
-      <artifactId>progressbar</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency><!-- makes certificates -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
+      <artifactId>daybook-simulation</artifactId>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
@@ -125,18 +93,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <outputDirectory>${project.build.directory}/stage/lib</outputDirectory>
-          <archive>
-            <manifest>
-              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
-            </manifest>
-          </archive>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
@@ -165,19 +121,6 @@
               </fileMappers>
               <outputDirectory>${project.build.directory}/stage/lib/native</outputDirectory>
               <markersDirectory>${project.build.directory}/stage/lib/native/unpacked</markersDirectory>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- The simulated world, for the command `simulate` only -->
-            <id>simulator</id>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <phase>package</phase>
-            <configuration>
-              <includeGroupIds>io.daybook</includeGroupIds>
-              <includeTypes>test-jar</includeTypes>
-              <outputDirectory>${project.build.directory}/stage/lib/sim</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-base</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
     </dependency>
@@ -52,6 +56,10 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.curator</groupId>
+      <artifactId>curator-framework</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
@@ -64,6 +72,11 @@
     <dependency><!-- reads the golden vectors -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -53,6 +53,11 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -85,6 +85,14 @@
                 <shadedPattern>io.daybook.shaded.org.apache.zookeeper.</shadedPattern>
               </relocation>
               <relocation>
+                <pattern>org.apache.curator.</pattern>
+                <shadedPattern>io.daybook.shaded.org.apache.curator.</shadedPattern>
+              </relocation>
+              <relocation>
+                <pattern>com.github.benmanes.caffeine.</pattern>
+                <shadedPattern>io.daybook.shaded.com.github.benmanes.caffeine.</shadedPattern>
+              </relocation>
+              <relocation>
                 <pattern>org.apache.jute.</pattern>
                 <shadedPattern>io.daybook.shaded.org.apache.jute.</shadedPattern>
               </relocation>

@@ -50,6 +50,9 @@
               <include>io.netty:*</include>
               <include>com.google.protobuf:*</include>
               <include>org.apache.zookeeper:*</include>
+              <include>org.apache.curator:*</include>
+              <include>com.google.guava:*</include>
+              <include>com.github.ben-manes.caffeine:*</include>
             </includes>
           </artifactSet>
         </configuration>

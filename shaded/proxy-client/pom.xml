@@ -62,14 +62,14 @@
             <filter>
               <artifact>io.daybook:daybook-ledger-core</artifact>
               <includes>
-                <include>io/daybook/base/**</include>
                 <include>io/daybook/ledger/DigestType*</include>
                 <include>io/daybook/ledger/Replication*</include>
               </includes>
             </filter>
             <filter>
-              <artifact>io.daybook:daybook-ledger-core</artifact>
+              <artifact>io.daybook:daybook-base</artifact>
               <excludes>
+                <exclude>io/daybook/base/cache/**</exclude>
                 <exclude>io/daybook/base/seam/Conn*</exclude>
                 <exclude>io/daybook/base/seam/Disk*</exclude>
                 <exclude>io/daybook/base/seam/Transport*</exclude>

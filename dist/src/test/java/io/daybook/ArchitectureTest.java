@@ -45,11 +45,14 @@ import java.util.stream.Stream;
 @AnalyzeClasses(packages = "io.daybook", importOptions = ArchitectureTest.MainClasses.class)
 final class ArchitectureTest {
 
-    /** Leaves out the test sources, as folders and as jars. */
+    /** Excludes tests and the simulator, which drives production code from outside. */
     static final class MainClasses implements ImportOption {
         @Override
         public boolean includes(Location location) {
-            return !location.contains("/test-classes/") && !location.contains("-tests.jar");
+            return !location.contains("/test-classes/")
+                    && !location.contains("-tests.jar")
+                    && !location.contains("/io/daybook/sim/")
+                    && !location.contains("/ClientAccess.class");
         }
     }
 
@@ -114,7 +117,7 @@ final class ArchitectureTest {
             "bookie.journal.. bookie.entrylog..",
             "bookie.index..",
             "bookie.storage..",
-            "bookie.ledger.. bookie.membership.. bookie.repair..",
+            "bookie.ledger.. bookie.membership.. bookie.repair.. bookie.memory..",
             "bookie.gc..",
             "bookie.server..",
             "bookie.embedded..",
@@ -162,6 +165,11 @@ final class ArchitectureTest {
             .mayNotImport(describe(
                     "a package below ledger", type -> type.getPackageName().startsWith("io.daybook.ledger.")));
 
+    @ArchTest
+    static final ArchRule productionCodeDoesNotUseTheSimulator = in("io.daybook..")
+            .except("io.daybook.bookie.memory")
+            .mayNotImport("io.daybook.sim..", "io.daybook.bookie.memory");
+
     // ---- libraries
 
     @ArchTest
@@ -175,7 +183,7 @@ final class ArchitectureTest {
                     "io.daybook.ledger.metadata.zookeeper..",
                     "io.daybook.bookie.embedded..",
                     "io.daybook.benchmarks.commit")
-            .mayNotImport("org.apache.zookeeper..");
+            .mayNotImport("org.apache.zookeeper..", "org.apache.curator..");
 
     /** Certificates become Netty's contexts in one place, for transport and proxy alike; both HTTP servers bound how long their clients take. */
     @ArchTest
@@ -237,8 +245,9 @@ final class ArchitectureTest {
             .mayNotImport("com.fasterxml.jackson..");
 
     @ArchTest
-    static final ArchRule nobodyBindsJacksonToObjects =
-            in("io.daybook..").mayNotImport("com.fasterxml.jackson.databind..");
+    static final ArchRule onlyAdminAndCommandsUseDatabind = in("io.daybook..")
+            .except("io.daybook.cli..", "io.daybook.admin..")
+            .mayNotImport("com.fasterxml.jackson.databind..");
 
     @ArchTest
     static final ArchRule nobodyUsesGuava = in("io.daybook..").mayNotImport("com.google.common..");

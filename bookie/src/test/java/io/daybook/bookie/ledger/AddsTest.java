@@ -3,8 +3,8 @@ package io.daybook.bookie.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.DurableLog.Kind;
+import io.daybook.bookie.memory.MemoryDurableLog;
 import io.daybook.ledger.protocol.Status;
-import io.daybook.sim.ledger.MemoryDurableLog;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;

@@ -1,6 +1,9 @@
 package io.daybook.bookie.ledger;
 
 import io.daybook.base.exec.Promise;
+import io.daybook.bookie.memory.MemoryDurableLog;
+import io.daybook.bookie.memory.MemoryEntryStore;
+import io.daybook.bookie.memory.MemoryReplay;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Password;
 import io.daybook.ledger.digest.EntryDigest;
@@ -9,9 +12,6 @@ import io.daybook.ledger.protocol.Status;
 import io.daybook.sim.SimLoop;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
-import io.daybook.sim.ledger.MemoryDurableLog;
-import io.daybook.sim.ledger.MemoryEntryStore;
-import io.daybook.sim.ledger.MemoryReplay;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;

@@ -1,0 +1,5 @@
+/** Heap caches, built with Caffeine. */
+@NullMarked
+package io.daybook.base.cache;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,30 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.daybook</groupId>
+    <artifactId>daybook-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>daybook-sim</artifactId>
+  <name>Daybook simulator</name>
+  <description>A deterministic simulator of clocks, event loops, disks, network and metadata store</description>
+
+  <properties>
+    <!-- Not a library, so it is not published -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.source.skip>true</maven.source.skip>
+    <nullaway.level>OFF</nullaway.level>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-base</artifactId>
+    </dependency>
+  </dependencies>
+</project>
