@@ -36,7 +36,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -396,25 +395,27 @@ final class ArchitectureTest {
     // ---- sources
 
     @ArchTest
-    static void everyPackageHasANote(JavaClasses ignored) throws IOException, URISyntaxException {
+    static void everyPackageHasAPackageInfo(JavaClasses ignored) throws IOException, URISyntaxException {
         Path root = moduleOf(ownTestClasses()).getParent();
+        Set<Path> sources = new TreeSet<>();
         try (Stream<Path> modules = Files.walk(root, 2)) {
-            for (Path sources :
-                    modules.map(module -> module.resolve("src/main/java")).toList()) {
-                if (!Files.isDirectory(sources)) {
-                    continue;
-                }
-                try (Stream<Path> files = Files.walk(sources)) {
-                    Set<Path> packages = files.filter(file -> file.toString().endsWith(".java"))
-                            .map(Path::getParent)
-                            .collect(Collectors.toCollection(TreeSet::new));
-                    assertThat(packages)
-                            .allSatisfy(folder -> assertThat(folder.resolve("package-info.java"))
-                                    .as("the note on package %s", root.relativize(folder))
-                                    .exists());
+            for (Path directory : modules.map(module -> module.resolve("src/main/java"))
+                    .filter(Files::isDirectory)
+                    .toList()) {
+                try (Stream<Path> files = Files.walk(directory)) {
+                    files.filter(file -> file.toString().endsWith(".java"))
+                            .map(directory::relativize)
+                            .forEach(sources::add);
                 }
             }
         }
+
+        assertThat(sources.stream()
+                        .map(file -> file.resolveSibling("package-info.java"))
+                        .filter(file -> !sources.contains(file))
+                        .distinct())
+                .as("missing files")
+                .isEmpty();
     }
 
     // ---- how the rules are said

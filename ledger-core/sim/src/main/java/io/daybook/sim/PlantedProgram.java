@@ -18,7 +18,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
@@ -39,6 +41,12 @@ import org.jspecify.annotations.Nullable;
 public final class PlantedProgram extends ClassLoader {
     private static final Pattern SHARED =
             Pattern.compile("io\\.daybook\\.(base\\..*|sim\\.[^.]+|ledger\\.transport\\.Buffers)");
+
+    private static final Pattern TOKEN = Pattern.compile("\\w+|\\S");
+
+    /** Matches a string or character literal as group 1, or a comment. */
+    private static final Pattern LITERAL_OR_COMMENT =
+            Pattern.compile("(\"(?:\\\\.|[^\"\\\\\\n]++)*+\"|'\\\\?.')|//.*|(?s:/\\*.*?\\*/)");
 
     /** The changed classes of each bug, because several tests of a JVM plant the same one. */
     private static final Map<PlantedBug, Map<String, byte[]>> COMPILED = new ConcurrentHashMap<>();
@@ -169,25 +177,27 @@ public final class PlantedProgram extends ClassLoader {
         }
     }
 
+    /** Applies a change to {@code source}. Comments, indentation and line breaks do not affect the match. */
     private static String changed(PlantedBug bug, PlantedBug.Change change, String source) {
-        List<String> lines = new ArrayList<>(source.lines().toList());
-        List<String> stripped = lines.stream().map(String::strip).toList();
-        int at = -1;
-        int times = 0;
-        for (int i = 0; i + change.before().size() <= lines.size(); i++) {
-            if (stripped.subList(i, i + change.before().size()).equals(change.before())) {
-                at = i;
-                times++;
-            }
-        }
-        if (times != 1) {
+        String before = String.join("\n", change.before());
+        Pattern wholeLines = Pattern.compile(
+                TOKEN.matcher(withoutComments(before))
+                        .results()
+                        .map(token -> Pattern.quote(token.group()))
+                        .collect(Collectors.joining("\\s*", "^ *", " *$")),
+                Pattern.MULTILINE);
+        Matcher matcher = wholeLines.matcher(withoutComments(source));
+        long matches = matcher.results().count();
+        if (matches != 1) {
             throw new IllegalStateException(
-                    "the bug %s cannot be planted: %s has these lines %d times, not once; update its entry in planted-bugs/:%n%s"
-                            .formatted(bug.name(), change.type(), times, String.join("\n", change.before())));
+                    "cannot plant the bug %s: %s contains these lines %d times instead of once; update its entry in planted-bugs/:%n%s"
+                            .formatted(bug.name(), change.type(), matches, before));
         }
-        lines.subList(at, at + change.before().size()).clear();
-        lines.addAll(at, change.after());
-        return String.join("\n", lines);
+        return matcher.replaceFirst(Matcher.quoteReplacement(String.join("\n", change.after())));
+    }
+
+    private static String withoutComments(String source) {
+        return LITERAL_OR_COMMENT.matcher(source).replaceAll("$1");
     }
 
     // ---- compiler
