@@ -109,7 +109,7 @@ keep_classes() {
     jars=$app/$lib
     class_path
     archive=$jars/classes.jsa
-    "$java" "-XX:ArchiveClassesAtExit=$archive" io.daybook.cli.Rehearsal >>"$log" 2>&1 </dev/null || rm -f "$archive"
+    "$java" "-XX:ArchiveClassesAtExit=$archive" io.daybook.cli.ClassArchiveWarmup >>"$log" 2>&1 </dev/null || rm -f "$archive"
 }
 
 # Prints the slowest classes, the failed and skipped tests and the totals, from Surefire's reports.

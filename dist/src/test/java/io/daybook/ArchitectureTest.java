@@ -119,7 +119,7 @@ final class ArchitectureTest {
             "bookie.ledger.. bookie.membership.. bookie.repair.. bookie.memory..",
             "bookie.gc..",
             "bookie.server..",
-            "bookie.embedded..",
+            "bookie.embedded.. bookie.tools..",
             // stream-api
             "stream",
             "stream.record..",

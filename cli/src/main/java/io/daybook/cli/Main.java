@@ -1,5 +1,26 @@
 package io.daybook.cli;
 
+import io.daybook.cli.access.AccessCommand;
+import io.daybook.cli.bench.BenchCommand;
+import io.daybook.cli.bookie.BookieCommand;
+import io.daybook.cli.cluster.ClusterCommand;
+import io.daybook.cli.config.ConfigCommand;
+import io.daybook.cli.dev.DemoCommand;
+import io.daybook.cli.dev.DevCommand;
+import io.daybook.cli.dev.PackageCommand;
+import io.daybook.cli.dev.SimulateCommand;
+import io.daybook.cli.dev.TestCommand;
+import io.daybook.cli.dev.TutorialCommand;
+import io.daybook.cli.dev.ZooKeeperCommand;
+import io.daybook.cli.input.StandardInput;
+import io.daybook.cli.ledger.LedgerCommand;
+import io.daybook.cli.output.StandardOutput;
+import io.daybook.cli.proxy.ProxyCommand;
+import io.daybook.cli.stream.StreamCommand;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.ProgramInfo;
+import io.daybook.cli.tls.TlsCommand;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine;
@@ -10,7 +31,7 @@ import picocli.CommandLine.Command;
         name = "daybook",
         description = "Keeps log streams: replicated, durable, in order.",
         mixinStandardHelpOptions = true,
-        versionProvider = Version.class,
+        versionProvider = ProgramInfo.class,
         synopsisSubcommandLabel = "COMMAND",
         scope = CommandLine.ScopeType.INHERIT,
         footer = {
@@ -21,7 +42,7 @@ import picocli.CommandLine.Command;
             "",
             "Example: daybook demo"
         })
-public final class Main extends Group {
+public final class Main extends CommandGroup {
 
     private static final List<Class<?>> COMMANDS = List.of(
             DemoCommand.class,
@@ -52,7 +73,7 @@ public final class Main extends Group {
     }
 
     /** Runs one command; returns its exit code. */
-    static int execute(String... args) {
+    public static int execute(String... args) {
         for (String word : args) {
             if (word.indexOf('\ufffd') >= 0) { // two such words may have been different ones
                 System.err.println(

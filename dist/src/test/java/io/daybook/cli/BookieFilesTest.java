@@ -8,6 +8,7 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.embedded.EmbeddedBookies.Options;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.server.BookieProcess;
+import io.daybook.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.server.BookieConfig;
+import io.daybook.cli.config.ConfigOptions;
+import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerClient;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.LedgerRanges;

@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.config.ConfigOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.FileTrees;
+import io.daybook.cli.tls.DevCertificates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -34,7 +38,7 @@ class LosingABookieTest {
             onMachine(cluster, "rejoin", bookie).refused(ExitCode.CONFLICT, "a bookie is running");
             cluster.stop(0);
             assertThat(onMachine(cluster, "rejoin", bookie).fine(1).err()).contains("has all its directories");
-            Trees.delete(folder.resolve("bookie-0/data"));
+            FileTrees.delete(folder.resolve("bookie-0/data"));
 
             Ran refused = onMachine(cluster, "start");
             assertThat(refused.code()).isEqualTo(ExitCode.FAILED);
@@ -62,7 +66,7 @@ class LosingABookieTest {
             assertThat(cluster.bookie(0).id()).hasToString(bookie);
             assertThat(operations(uri)).doesNotContain("rejoins");
             cluster.stop(0);
-            Trees.delete(folder.resolve("bookie-0"));
+            FileTrees.delete(folder.resolve("bookie-0"));
             assertThatThrownBy(() -> cluster.restart(0)) // what was allowed was that one loss
                     .isInstanceOf(BookieException.Refused.class)
                     .hasMessageContaining("though bookie " + bookie + " keeps data there");
@@ -102,7 +106,7 @@ class LosingABookieTest {
                     "--set",
                     "client.tls.authorities=" + commands.authorities());
             cluster.stop(0);
-            Trees.delete(folder.resolve("bookie-0/data"));
+            FileTrees.delete(folder.resolve("bookie-0/data"));
             List<String> words = new ArrayList<>(List.of(cluster.id(0).value()));
             secured.get(0).forEach((key, value) -> words.addAll(List.of("--set", key + "=" + value)));
 

@@ -7,6 +7,7 @@ import io.daybook.base.seam.SecureEntropy;
 import io.daybook.bookie.embedded.EmbeddedZooKeeper;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.server.BookieProcess;
+import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.metadata.MetadataUri;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -9,6 +9,8 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
+import io.daybook.cli.config.ConfigFile;
+import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.micrometer.MetricsBinder;
 import io.daybook.namespace.Namespace;

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Daybook;
@@ -131,7 +134,7 @@ class ProxyCommandsTest {
 
     @Test
     void aNamespaceInTheEnvironmentIsRefusedUnlessItIsTheOneInUse() {
-        StreamCommand.NamespaceOptions options = new StreamCommand.NamespaceOptions();
+        NamespaceOptions options = new NamespaceOptions();
         Map<String, String> environment = Map.of("DAYBOOK_NAMESPACE", "staging");
 
         assertThatThrownBy(() -> options.checkVariables(environment)).hasMessageContaining("--namespace staging");

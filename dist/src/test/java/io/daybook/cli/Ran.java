@@ -29,7 +29,7 @@ public record Ran(int code, byte[] out, String err) {
         return daybook(new ByteArrayInputStream(input), words);
     }
 
-    static Ran daybook(InputStream input, String... words) {
+    public static Ran daybook(InputStream input, String... words) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         PrintStream oldOut = System.out;
@@ -55,7 +55,7 @@ public record Ran(int code, byte[] out, String err) {
         return new String(out, StandardCharsets.UTF_8);
     }
 
-    List<String> lines() {
+    public List<String> lines() {
         return text().lines().toList();
     }
 
@@ -67,7 +67,7 @@ public record Ran(int code, byte[] out, String err) {
     }
 
     /** It ended with {@code expected}, one sentence on standard error, and nothing on standard output. */
-    Ran refused(int expected, String... words) {
+    public Ran refused(int expected, String... words) {
         assertThat(code).as(err).isEqualTo(expected);
         assertThat(err.strip()).startsWith("daybook: ").hasLineCount(1);
         for (String word : words) {
@@ -78,7 +78,7 @@ public record Ran(int code, byte[] out, String err) {
     }
 
     /** Every line of standard output is one JSON object; says how many. */
-    int jsonLines() throws IOException {
+    public int jsonLines() throws IOException {
         for (String line : lines()) {
             try (JsonParser json = new JsonFactory().createParser(line)) {
                 assertThat(json.nextToken()).as(line).isEqualTo(JsonToken.START_OBJECT);

@@ -2,6 +2,7 @@ package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.cli.support.ExitCode;
 import io.daybook.process.Programs;
 import java.io.IOException;
 import java.io.InputStreamReader;

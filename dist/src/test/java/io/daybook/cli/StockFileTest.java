@@ -7,6 +7,8 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsMode;
 import io.daybook.bookie.server.BookieConfig;
+import io.daybook.cli.config.ConfigFile;
+import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.ClientConfig;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.embedded.StockProcess;
+import io.daybook.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.daybook.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;

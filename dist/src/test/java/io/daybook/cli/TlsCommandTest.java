@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.base.tls.PeerName;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsCredentials;
+import io.daybook.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

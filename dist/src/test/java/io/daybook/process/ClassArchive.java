@@ -46,7 +46,7 @@ final class ClassArchive {
         Path archive = folder.resolve("classes.jsa");
         archive.toFile().deleteOnExit();
         String kept = "-XX:SharedArchiveFile=" + archive;
-        run(folder, "-XX:DumpLoadedClassList=" + used, "-cp", all, "io.daybook.cli.Rehearsal");
+        run(folder, "-XX:DumpLoadedClassList=" + used, "-cp", all, "io.daybook.cli.ClassArchiveWarmup");
         run(folder, "-Xshare:dump", "-XX:SharedClassListFile=" + used, kept, "-cp", jars);
         return List.of(JAVA, kept, "-Xlog:cds*=off", "-cp", all);
     }

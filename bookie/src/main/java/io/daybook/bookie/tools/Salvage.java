@@ -1,0 +1,353 @@
+package io.daybook.bookie.tools;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.time.SystemClock;
+import io.daybook.bookie.BookieException;
+import io.daybook.bookie.DurableLog.Kind;
+import io.daybook.bookie.disk.FileDisk;
+import io.daybook.bookie.disk.Layout;
+import io.daybook.bookie.entrylog.EntryLogFormat;
+import io.daybook.bookie.entrylog.EntryRun;
+import io.daybook.bookie.entrylog.FileContents;
+import io.daybook.bookie.entrylog.LedgerNote;
+import io.daybook.bookie.index.EntryIndex;
+import io.daybook.bookie.index.StoppedIndex;
+import io.daybook.bookie.journal.JournalConfig;
+import io.daybook.bookie.journal.JournalPosition;
+import io.daybook.bookie.journal.JournalSurvey;
+import io.daybook.bookie.journal.Replayed;
+import io.daybook.bookie.storage.StorageConfig;
+import io.daybook.bookie.storage.StoreLoops;
+import io.daybook.bookie.storage.StoreReplay;
+import io.daybook.bookie.storage.TieredEntryStore;
+import io.daybook.bookie.tools.EntryLogFiles.EntryFile;
+import io.daybook.ledger.transport.Buffers;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts everything that a stopped bookie's files still have into the store of a new folder: entry logs file by file, without the blocks that fail their
+ * checks, then the journal, in the way a start replays it. The new store takes the old identity along, and is marked suspect if anything was lost.
+ */
+public final class Salvage implements AutoCloseable {
+    private static final DataSize INDEX_MEMORY = DataSize.mebibytes(64);
+    private static final int INDEX_FILES = 64;
+
+    private final StoppedBookie from;
+    private final Layout directories;
+    private final Listener listener;
+    private final ThreadLoop owner = ThreadLoop.start("salvage-store", SystemClock.INSTANCE);
+    private final ThreadLoop flush = ThreadLoop.start("salvage-flush", SystemClock.INSTANCE);
+    private final ThreadLoop reader = ThreadLoop.start("salvage-read", SystemClock.INSTANCE);
+    private final EntryIndex index;
+    private final TieredEntryStore store;
+    private final StoreReplay replay;
+
+    private final TreeMap<Long, Long> forgottenIn =
+            new TreeMap<>(); // ledger to the last file that says what was before is void
+    private final TreeMap<Long, TreeSet<Long>> damaged = new TreeMap<>(); // entries of blocks that cannot be used
+    private final TreeSet<Long> incomplete = new TreeSet<>(); // files of which nobody knows all they held
+    private final TreeMap<Long, EntryIdRanges> gaps = new TreeMap<>();
+    private final List<String> doubts = new ArrayList<>();
+
+    /**
+     * What came of it.
+     *
+     * @param directories of the new bookie
+     * @param lost entries that the bookie had and that nothing has any more, by ledger
+     * @param gaps entries that a damaged part of the journal held, as far as this bookie had them, by ledger
+     * @param doubts why further ones may be lost of which nobody knows, a sentence each
+     */
+    public record Result(
+            Layout directories,
+            long ledgers,
+            long entries,
+            Map<Long, EntryIdRanges> lost,
+            Map<Long, EntryIdRanges> gaps,
+            List<String> doubts) {}
+
+    /** Receives the progress of a salvage run, and warnings that do not stop it. */
+    public interface Listener {
+        /** Called once before the first entry log is copied, and again after each entry log. */
+        void onProgress(int filesDone, int filesTotal);
+
+        /** May be called from any thread. */
+        void onWarning(String message);
+    }
+
+    private Salvage(StoppedBookie from, Layout directories, Listener listener) {
+        this.listener = listener;
+        this.from = from;
+        this.directories = directories;
+        StorageConfig storage = from.config().storage().with(directories.allData());
+        index = EntryIndex.rocks(storage.indexDirectory(), INDEX_MEMORY, INDEX_FILES);
+        store = from.await(() -> TieredEntryStore.open(
+                storage,
+                new FileDisk(List.of(reader)),
+                new StoreLoops(new Loops(List.of(owner)), flush, new Loops(List.of(reader))),
+                index,
+                Buffers.POOL,
+                failure -> listener.onWarning(String.valueOf(failure.getMessage())),
+                from.loop()));
+        replay = from.await(() -> from.loop().completed(store.replay(from.loop())));
+    }
+
+    /** Fills the empty folder {@code into}. */
+    public static Result run(StoppedBookie from, Path into, Listener listener) throws IOException {
+        Layout old = from.config().layout();
+        Map<Path, Path> copies = new LinkedHashMap<>(); // journal and data may share a directory
+        for (List<Path> kind : List.of(old.allJournals(), old.allData())) {
+            String name = copies.isEmpty() ? "journal" : "data";
+            for (Path directory : kind) {
+                if (copies.containsKey(directory)) {
+                    continue;
+                }
+                int number = kind.indexOf(directory) + 1;
+                Path fresh = into.resolve(number == 1 ? name : name + "-" + number);
+                from.await(() -> from.disk().createDirectories(fresh.resolve("current"), from.loop()));
+                copy(Layout.identity(directory), Layout.identity(fresh));
+                copy(Layout.cookie(directory), Layout.cookie(fresh));
+                copies.put(directory, fresh);
+            }
+        }
+        Layout directories = Layout.of(
+                old.allJournals().stream().map(copies::get).toList(),
+                old.allData().stream().map(copies::get).toList());
+        Salvage salvage = new Salvage(from, directories, listener);
+        Map<Long, EntryIdRanges> lost;
+        try (salvage) {
+            lost = salvage.run();
+        }
+        long entries = 0;
+        try (StoppedIndex made = StoppedIndex.open(directories.index())) {
+            List<Long> ledgers = made.ledgers();
+            for (long ledger : ledgers) {
+                entries += made.index().entries(ledger).length;
+            }
+            return new Result(directories, ledgers.size(), entries, lost, salvage.gaps, salvage.doubts);
+        }
+    }
+
+    private static void copy(Path file, Path to) throws IOException {
+        if (Files.exists(file)) {
+            Files.copy(file, to);
+        }
+    }
+
+    /** Returns what is lost. */
+    private Map<Long, EntryIdRanges> run() {
+        EntryLogFiles files = EntryLogFiles.of(from);
+        if (files.manifest().copies() == 0 && !files.all().isEmpty()) {
+            doubts.add("no copy of the manifest can be read: files may be missing of which nobody knows");
+        }
+        for (EntryFile file : files.inUse()) {
+            for (LedgerNote note : files.contents(file).notes()) {
+                if (note.forgotten()) {
+                    forgottenIn.put(note.ledgerId(), file.number());
+                }
+            }
+        }
+        List<EntryFile> inUse = files.inUse();
+        int done = 0;
+        listener.onProgress(done, inUse.size());
+        for (EntryFile file : inUse) {
+            FileContents contents = files.contents(file);
+            if (!contents.complete()) {
+                incomplete.add(file.number());
+            }
+            feed(files, file, contents);
+            listener.onProgress(++done, inUse.size());
+        }
+        Map<JournalConfig, JournalPosition> damages = new LinkedHashMap<>();
+        for (JournalConfig config : from.config().journal().each()) {
+            JournalSurvey journal = from.await(() -> JournalSurvey.run(
+                    config,
+                    from.disk(),
+                    from.loop(),
+                    (group, kind, ledgerId, entryId, payload) -> replay.record(kind, ledgerId, entryId, payload)));
+            if (journal.replayed() instanceof Replayed.Corrupt corrupt) {
+                doubts.add(corrupt.why());
+                damages.put(config, corrupt.where());
+            }
+        }
+        from.await(() -> replay.finish(() -> caller -> caller.completed(null)));
+        damages.forEach(this::findGaps);
+        Map<Long, EntryIdRanges> lost = lost();
+        if (!lost.isEmpty() || !doubts.isEmpty() || files.manifest().suspect()) {
+            from.await(() -> store.markSuspect(from.loop()));
+        }
+        return lost;
+    }
+
+    // ---- entry logs
+
+    private void feed(EntryLogFiles files, EntryFile file, FileContents contents) {
+        from.await(() -> {
+            Promise<Void> room = from.loop().completed(null);
+            for (LedgerNote note : contents.notes()) {
+                if (counts(note.ledgerId(), file)) {
+                    room = last(room, feed(note));
+                }
+            }
+            return room;
+        });
+        files.eachBlock(file, contents, (runs, block) -> {
+            if (block == null) {
+                for (EntryRun run : runs) {
+                    if (counts(run.ledgerId(), file)) {
+                        run.ids().forEach(damaged.computeIfAbsent(run.ledgerId(), none -> new TreeSet<>())::add);
+                    }
+                }
+                return;
+            }
+            from.await(() -> {
+                Promise<Void> room = from.loop().completed(null);
+                for (EntryRun run : runs) {
+                    if (counts(run.ledgerId(), file)) {
+                        room = last(room, feed(run, block));
+                    }
+                }
+                return room;
+            });
+        });
+    }
+
+    /** Whether what {@code file} says of a ledger was not made void by a later one. */
+    private boolean counts(long ledgerId, EntryFile file) {
+        return forgottenIn.getOrDefault(ledgerId, 0L) <= file.number();
+    }
+
+    private @Nullable Promise<Void> feed(LedgerNote note) {
+        Promise<Void> room = null;
+        byte[] key = note.masterKey();
+        if (key != null) {
+            room = replay.record(Kind.KEY, note.ledgerId(), -1, Unpooled.wrappedBuffer(key));
+        }
+        if (note.fenced()) {
+            room = replay.record(Kind.FENCE, note.ledgerId(), -1, Unpooled.EMPTY_BUFFER);
+        }
+        if (note.suspect() == LedgerNote.Suspicion.YES) {
+            room = replay.record(Kind.SUSPECT, note.ledgerId(), -1, Unpooled.EMPTY_BUFFER);
+        }
+        byte[] lac = note.explicitLac();
+        return lac == null ? room : replay.record(Kind.LAC, note.ledgerId(), -1, Unpooled.wrappedBuffer(lac));
+    }
+
+    private @Nullable Promise<Void> feed(EntryRun run, ByteBuf block) {
+        Promise<Void> room = null;
+        int at = run.position();
+        for (int i = 0; i < run.ids().count(); i++) {
+            int length = EntryLogFormat.recordLength(block, at);
+            ByteBuf entry = block.retainedSlice(at + EntryLogFormat.RECORD_HEADER_BYTES, length);
+            room = replay.record(Kind.ENTRY, run.ledgerId(), EntryLogFormat.recordEntry(block, at), entry);
+            at += EntryLogFormat.RECORD_HEADER_BYTES + length;
+        }
+        return room;
+    }
+
+    /** What to wait for: the latest word of the store on whether it has room. */
+    private static Promise<Void> last(Promise<Void> before, @Nullable Promise<Void> now) {
+        return now == null ? before : now;
+    }
+
+    // ---- what is lost
+
+    /** Looks which entries of each ledger stand last before the damage and first behind it: what is between them stood there. */
+    private void findGaps(JournalConfig journal, JournalPosition damage) {
+        TreeMap<Long, long[]> around = new TreeMap<>();
+        from.await(() ->
+                JournalSurvey.run(journal, from.disk(), from.loop(), (group, kind, ledgerId, entryId, payload) -> {
+                    payload.release();
+                    if (kind == Kind.ENTRY) {
+                        long[] ends = around.computeIfAbsent(ledgerId, none -> new long[] {-1, Long.MAX_VALUE});
+                        if (group.compareTo(damage) <= 0) { // the damaged group itself may begin with whole records
+                            ends[0] = Math.max(ends[0], entryId);
+                        } else {
+                            ends[1] = Math.min(ends[1], entryId);
+                        }
+                    }
+                    return null;
+                }));
+        around.forEach((ledger, ends) -> {
+            if (ends[0] < 0 || ends[1] == Long.MAX_VALUE) {
+                return; // where the ledger began or ended, nobody knows
+            }
+            EntryIdRanges missing = new EntryIdRanges();
+            long next = ends[0] + 1;
+            for (long id : index.entries(ledger)) {
+                if (id > next && id <= ends[1]) {
+                    missing.add(next, id - 1);
+                }
+                next = Math.max(next, id + 1);
+            }
+            if (missing.count() > 0) {
+                gaps.put(ledger, missing);
+            }
+        });
+    }
+
+    /** What damaged blocks held, and what the old index knows, less what the new one has. */
+    private Map<Long, EntryIdRanges> lost() {
+        TreeMap<Long, TreeSet<Long>> had = new TreeMap<>(damaged);
+        Path folder = from.config().layout().index();
+        if (Files.exists(folder)) {
+            try (StoppedIndex old = StoppedIndex.open(folder)) {
+                for (long ledger : old.ledgers()) {
+                    TreeSet<Long> ids = had.computeIfAbsent(ledger, none -> new TreeSet<>());
+                    long[] now = index.entries(ledger);
+                    for (long id : old.index().entries(ledger)) {
+                        if (Arrays.binarySearch(now, id) < 0) {
+                            ids.add(id);
+                        }
+                    }
+                }
+                long unsure = old.index().lastIncomplete();
+                for (long file : old.index().files()) {
+                    if (file != unsure) {
+                        incomplete.remove(file); // the index knows all that it held
+                    }
+                }
+            } catch (BookieException.Damaged unreadable) {
+                listener.onWarning(String.valueOf(unreadable.getMessage()));
+            }
+        }
+        if (!incomplete.isEmpty()) {
+            doubts.add(
+                    "neither footers nor the index tell all that the damaged entry logs %s held".formatted(incomplete));
+        }
+        TreeMap<Long, EntryIdRanges> lost = new TreeMap<>();
+        had.forEach((ledger, ids) -> {
+            long[] now = index.entries(ledger);
+            ids.removeIf(id -> Arrays.binarySearch(now, id) >= 0); // written a second time elsewhere
+            if (!ids.isEmpty()) {
+                EntryIdRanges ranges = new EntryIdRanges();
+                ids.forEach(ranges::add);
+                lost.put(ledger, ranges);
+            }
+        });
+        return lost;
+    }
+
+    @Override
+    public void close() {
+        from.await(() -> store.close(from.loop()));
+        index.close();
+        owner.close();
+        flush.close();
+        reader.close();
+    }
+}

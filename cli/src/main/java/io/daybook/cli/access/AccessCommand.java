@@ -1,0 +1,334 @@
+package io.daybook.cli.access;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.config.Secret;
+import io.daybook.base.error.FileReason;
+import io.daybook.base.seam.SecureEntropy;
+import io.daybook.base.time.SystemClock;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.access.AccessStore;
+import io.daybook.namespace.access.Permission;
+import io.daybook.namespace.access.StreamRules;
+import io.daybook.namespace.access.StreamRules.Revoked;
+import io.daybook.namespace.access.StreamRules.Rule;
+import io.daybook.proxy.access.AccessConfig;
+import io.daybook.proxy.token.KeyFiles;
+import io.daybook.proxy.token.Token;
+import io.daybook.proxy.token.TokenKey;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook access …}: tokens and access rules for proxies. */
+@Command(
+        name = "access",
+        description = "Tokens and access rules for clients of proxies.",
+        subcommands = {
+            AccessCommand.Keys.class,
+            AccessCommand.Issue.class,
+            AccessCommand.ListAll.class,
+            AccessCommand.Allow.class,
+            AccessCommand.Deny.class,
+            AccessCommand.Revoke.class
+        })
+public final class AccessCommand extends CommandGroup {
+
+    @Command(
+            name = "key",
+            description =
+                    "Generates a key pair: FILE signs tokens ('access token'), and FILE.pub verifies them (proxy.tokens.keys).",
+            footer = {"", "Example: daybook access key tokens.key"})
+    static final class Keys implements Callable<Integer> {
+        @Parameters(index = "0", paramLabel = "FILE", description = "the private key file, which must not exist yet")
+        private Path file = Path.of("");
+
+        @Override
+        public Integer call() {
+            TokenKey.Pair pair = TokenKey.newPair();
+            Path publicFile = Path.of(file + ".pub");
+            for (Path each : List.of(file, publicFile)) {
+                if (Files.exists(each)) {
+                    throw exists(each, null);
+                }
+            }
+            write(publicFile, pair.publicKey(), "rw-r--r--");
+            write(file, pair.privateKey().reveal(), "rw-------");
+            return ExitCode.OK;
+        }
+
+        private static CommandFailure exists(Path file, @Nullable Throwable cause) {
+            return new CommandFailure(
+                    ExitCode.CONFLICT, "%s exists; name another file, or remove it".formatted(file), cause);
+        }
+
+        private static void write(Path file, String text, String mode) {
+            try {
+                FileAttribute<?>[] attributes =
+                        file.getFileSystem().supportedFileAttributeViews().contains("posix")
+                                ? new FileAttribute<?>[] {
+                                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
+                                }
+                                : new FileAttribute<?>[0];
+                try (var out = Files.newByteChannel(
+                        file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes)) {
+                    out.write(StandardCharsets.US_ASCII.encode(text));
+                }
+            } catch (FileAlreadyExistsException there) {
+                throw exists(file, there);
+            } catch (IOException e) {
+                throw new CommandFailure(ExitCode.FAILED, "cannot write %s: %s".formatted(file, FileReason.of(e)), e);
+            }
+        }
+    }
+
+    @Command(
+            name = "token",
+            description = "Prints a token for a principal; its id, for 'access revoke', goes to standard error.",
+            footer = {"", "Example: daybook access token alice --key tokens.key --for 1h > alice.token"})
+    static final class Issue implements Callable<Integer> {
+        @Parameters(index = "0", paramLabel = "PRINCIPAL", description = "the subject of the token")
+        private String principal = "";
+
+        @Option(names = "--key", required = true, paramLabel = "FILE", description = "the private key, or the secret")
+        private Path key = Path.of("");
+
+        @Option(
+                names = "--for",
+                defaultValue = "1h",
+                paramLabel = "TIME",
+                description = "its lifetime (default ${DEFAULT-VALUE})")
+        private Duration life = Duration.ofHours(1);
+
+        @Option(
+                names = "--audience",
+                paramLabel = "NAME",
+                description = "proxy.tokens.audience of the proxies that will accept it (default daybook)")
+        private String audience = AccessConfig.NONE.audience();
+
+        @Option(
+                names = "--issuer",
+                paramLabel = "NAME",
+                description = "the iss claim, for proxies that set proxy.tokens.issuer (default none)")
+        private String issuer = "";
+
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        @Override
+        public Integer call() {
+            long now = SystemClock.INSTANCE.millis();
+            SecureEntropy entropy = new SecureEntropy();
+            String id = "%016x%016x".formatted(entropy.nextLong(), entropy.nextLong());
+            Token token;
+            Secret text;
+            try {
+                token = new Token(id, principal, audience, now, now + life.toMillis());
+                text = token.signed(KeyFiles.signingKey(key), issuer.isEmpty() ? Map.of() : Map.of("iss", issuer));
+            } catch (IllegalArgumentException refused) {
+                throw new CommandFailure(ExitCode.USAGE, String.valueOf(refused.getMessage()), refused);
+            }
+            String ends = Instant.ofEpochSecond(token.expiresMillis() / 1_000).toString();
+            if (output.json()) {
+                Map<String, Object> line = new LinkedHashMap<>();
+                line.put("token", text.reveal());
+                line.put("id", id);
+                line.put("principal", principal);
+                line.put("ends", ends);
+                System.out.println(JsonOutput.line(line));
+            } else {
+                System.out.println(text.reveal());
+                System.err.println("token %s is valid for %s, until %s".formatted(id, Durations.format(life), ends));
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    /** Commands about the rules of a namespace. */
+    abstract static class OnRules extends ConnectedCommand {
+        @Mixin
+        private final NamespaceOptions namespace = new NamespaceOptions();
+
+        @Override
+        protected void check() {
+            namespace.check();
+        }
+
+        @Override
+        protected final int run(Connection connection) {
+            print(run(connection.access(namespace.root, namespace.name)));
+            return ExitCode.OK;
+        }
+
+        /** Returns the resulting rules. */
+        abstract StreamRules run(AccessStore store);
+
+        private void print(StreamRules rules) {
+            Table table = new Table("principal", "streams", "permissions");
+            for (Rule rule : rules.rules()) {
+                table.row(rule.principal(), rule.prefix().isEmpty() ? "all" : rule.prefix(), words(rule));
+            }
+            for (Revoked each : rules.revoked()) {
+                String until = Instant.ofEpochMilli(each.millis()).toString();
+                table.row(
+                        each.token().isEmpty() ? each.principal() : "token " + each.token(),
+                        "all",
+                        each.token().isEmpty() ? "none with what was issued until " + until : "none since " + until);
+            }
+            table.print(System.out, output.json());
+        }
+
+        private static String words(Rule rule) {
+            return Arrays.stream(Permission.values())
+                    .filter(rule.permissions()::contains)
+                    .map(Permission::word)
+                    .collect(Collectors.joining(","));
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "Lists the rules and revocations. Anything that no rule permits is denied.",
+            footer = {"", "Example: daybook access list -o json"})
+    static final class ListAll extends OnRules {
+        @Override
+        StreamRules run(AccessStore store) {
+            return store.read().join();
+        }
+    }
+
+    /** Commands about one rule. */
+    abstract static class OnRule extends OnRules {
+        @Parameters(
+                index = "0",
+                paramLabel = "PRINCIPAL",
+                description = "a token's subject or a certificate's name; '*' for every authenticated caller")
+        private String principal = "";
+
+        @Option(
+                names = "--streams",
+                paramLabel = "NAME",
+                description = "the stream of this name and those below it, such as orders and orders/eu (default all)")
+        private String prefix = "";
+
+        @Option(
+                names = "--to",
+                split = ",",
+                paramLabel = "PERMISSION",
+                description = "${COMPLETION-CANDIDATES}, separated by commas (default all)")
+        private Set<Permission> permissions = EnumSet.allOf(Permission.class);
+
+        Rule rule() {
+            return CommandFailure.checkUsage(() -> new Rule(principal, prefix, permissions));
+        }
+
+        @Override
+        protected void check() {
+            super.check();
+            rule();
+        }
+    }
+
+    @Command(
+            name = "allow",
+            description = "Grants permissions to a principal.",
+            footer = {"", "Example: daybook access allow alice --streams orders --to append,read"})
+    static final class Allow extends OnRule {
+        @Override
+        StreamRules run(AccessStore store) {
+            return store.allow(rule()).join();
+        }
+    }
+
+    @Command(
+            name = "deny",
+            description =
+                    "Removes permissions from the rule with this principal and these streams. Takes effect within seconds, also on open sessions.",
+            footer = {"", "Example: daybook access deny alice --streams orders --to append"})
+    static final class Deny extends OnRule {
+        @Override
+        StreamRules run(AccessStore store) {
+            Rule less = rule();
+            if (store.read().join().rules().stream()
+                    .noneMatch(rule -> rule.principal().equals(less.principal())
+                            && rule.prefix().equals(less.prefix()))) {
+                throw new CommandFailure(
+                        ExitCode.NOT_FOUND,
+                        "no rule is for principal %s and %s; see 'daybook access list'"
+                                .formatted(
+                                        less.principal(),
+                                        less.prefix().isEmpty() ? "all streams" : "streams " + less.prefix()));
+            }
+            return store.deny(less).join();
+        }
+    }
+
+    @Command(
+            name = "revoke",
+            description = "Revokes tokens. Takes effect within seconds, also on open sessions.",
+            footer = {"", "Example: daybook access revoke --principal alice"})
+    static final class Revoke extends OnRules {
+        @ArgGroup(multiplicity = "1")
+        private Which which = new Which();
+
+        /** One or the other. */
+        static final class Which {
+            @Option(names = "--token", paramLabel = "ID", description = "the token of this id")
+            private @Nullable String token;
+
+            @Option(
+                    names = "--principal",
+                    paramLabel = "NAME",
+                    description = "all tokens and certificates issued to this principal so far")
+            private @Nullable String principal;
+        }
+
+        @Override
+        protected void check() {
+            super.check();
+            if (which.token != null && which.token.isBlank() || which.principal != null && which.principal.isBlank()) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "%s is empty; name what is to be revoked"
+                                .formatted(which.token == null ? "--principal" : "--token"));
+            }
+        }
+
+        @Override
+        StreamRules run(AccessStore store) {
+            return store.revoke(new Revoked(
+                            which.token == null ? "" : which.token,
+                            which.principal == null ? "" : which.principal,
+                            SystemClock.INSTANCE.millis()))
+                    .join();
+        }
+    }
+}

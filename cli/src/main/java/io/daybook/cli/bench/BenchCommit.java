@@ -1,0 +1,135 @@
+package io.daybook.cli.bench;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.benchmarks.commit.BareZooKeeper;
+import io.daybook.benchmarks.commit.CommitLoop;
+import io.daybook.cli.config.ClientOptions;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.MetadataOption;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.connection.ProxyAddressConverter;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.namespace.Daybook;
+import io.daybook.proxy.ProxyClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook bench commit}: compares a consumer that commits every record with bare ZooKeeper writes. */
+@Command(
+        name = "commit",
+        description = {
+            "Measures a consumer that commits after every record, in turns with sequential bare ZooKeeper writes.",
+            "Needs a running cluster. Prints the median rates, and the median ratio to ZooKeeper's rate in the same round."
+        },
+        footer = {"", "Example: daybook bench commit --proxy 127.0.0.1:3180"})
+final class BenchCommit implements Callable<Integer> {
+    private static final int WARMUP_ROUNDS = 2;
+
+    @Mixin
+    private final MetadataOption metadata = new MetadataOption();
+
+    @Mixin
+    private final ClientOptions client = new ClientOptions();
+
+    @Mixin
+    private final OutputOptions output = new OutputOptions();
+
+    @Option(
+            names = "--proxy",
+            paramLabel = "HOST:PORT",
+            converter = ProxyAddressConverter.class,
+            description = "also measure through this proxy of the cluster")
+    private @Nullable String proxy;
+
+    @Option(names = "--commits", paramLabel = "N", description = "commits or writes in each turn (default 5000)")
+    private int commits = 5_000;
+
+    @Option(names = "--rounds", paramLabel = "N", description = "measured rounds, after two for warm-up (default 5)")
+    private int rounds = 5;
+
+    /** One turn; returns its rate per second. */
+    private interface Turn {
+        double run() throws IOException, InterruptedException;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (commits < 1 || rounds < 1) {
+            throw new CommandFailure(ExitCode.USAGE, "--commits and --rounds must be 1 or more");
+        }
+        ClientOptions.Settings settings = client.read();
+        String uri = metadata.choose(settings.cluster());
+        String stream = "bench-commit-%s-%s".formatted(ProcessHandle.current().pid(), SystemClock.INSTANCE.millis());
+        try (Connection connection = Connection.open(uri, settings.client(), settings.streams());
+                BareZooKeeper zooKeeper =
+                        new BareZooKeeper(MetadataUri.parse(uri).connectString());
+                Daybook direct = Daybook.of(connection.namespace(NamespaceOptions.DEFAULT_ROOT, "bench"));
+                CommitLoop directLoop = CommitLoop.create(direct, stream, commits)) {
+            Map<String, Turn> turns = new LinkedHashMap<>();
+            turns.put("zookeeper", () -> zooKeeper.writesPerSecond(commits));
+            turns.put("direct", directLoop::commitsPerSecond);
+            if (proxy == null) {
+                measure(turns);
+                return ExitCode.OK;
+            }
+            try (Daybook proxied = Daybook.of(CommandFailure.checkUsage(
+                                    () -> ProxyClient.connect("daybook://" + proxy, settings.proxies()))
+                            .join());
+                    CommitLoop proxiedLoop = CommitLoop.create(proxied, stream + "-proxy", commits)) {
+                turns.put("proxy", proxiedLoop::commitsPerSecond);
+                measure(turns);
+            }
+        }
+        return ExitCode.OK;
+    }
+
+    private void measure(Map<String, Turn> turns) throws IOException, InterruptedException {
+        for (int i = 0; i < WARMUP_ROUNDS; i++) {
+            runRound("warm-up", turns);
+        }
+        List<double[]> measured = new ArrayList<>();
+        for (int i = 1; i <= rounds; i++) {
+            measured.add(runRound("round " + i, turns));
+        }
+        List<String> names = List.copyOf(turns.keySet());
+        Table table = new Table("path", "perSecond", "ratio");
+        for (int i = 0; i < names.size(); i++) {
+            int turn = i;
+            double rate = median(measured.stream().map(round -> round[turn]).toList());
+            double ratio = median(
+                    measured.stream().map(round -> round[turn] / round[0]).toList());
+            table.row(names.get(turn), Math.round(rate), Math.round(100 * ratio) / 100.0);
+        }
+        table.print(System.out, output.json());
+    }
+
+    /** Returns the rate of each turn. The first is the baseline. */
+    private static double[] runRound(String label, Map<String, Turn> turns) throws IOException, InterruptedException {
+        double[] rates = new double[turns.size()];
+        StringBuilder progress = new StringBuilder(label + ":");
+        int i = 0;
+        for (Map.Entry<String, Turn> turn : turns.entrySet()) {
+            rates[i] = turn.getValue().run();
+            progress.append(" %s %.0f/s".formatted(turn.getKey(), rates[i++]));
+        }
+        System.err.println(progress);
+        return rates;
+    }
+
+    private static double median(List<Double> values) {
+        List<Double> sorted = values.stream().sorted().toList();
+        return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
+    }
+}

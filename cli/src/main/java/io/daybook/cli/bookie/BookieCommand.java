@@ -1,0 +1,172 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.admin.bookie.BookieAdmin;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.seam.HostPort;
+import io.daybook.bookie.BookieException;
+import io.daybook.bookie.server.BookieConfig;
+import io.daybook.bookie.server.BookieProcess;
+import io.daybook.bookie.tools.BookKeeperDirectories;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.BookieAddresses;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code daybook bookie …}: storage servers. */
+@Command(
+        name = "bookie",
+        description = "Bookies: the servers that store entries.",
+        subcommands = {
+            BookieCommand.Start.class,
+            BookieCommand.ListAll.class,
+            InspectCommand.class,
+            ScrubCommand.class,
+            SalvageCommand.class,
+            BookieControlCommand.ReadOnly.class,
+            BookieControlCommand.Collect.class,
+            BookieControlCommand.Maintenance.class,
+            DecommissionCommand.class,
+            DrainCommand.class,
+            RecoverCommand.class,
+            ReplaceCommand.class,
+            RejoinCommand.class
+        })
+public final class BookieCommand extends CommandGroup {
+
+    @Command(
+            name = "start",
+            description = "Runs a bookie until it is interrupted; the first line of output says that it can be used.",
+            footer = {"", "Example: daybook bookie start --port 3181 --journal j --data d --set memory=1GiB"})
+    static final class Start implements Callable<Integer> {
+        @Mixin
+        private final BookieOptions options = new BookieOptions();
+
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        @Spec
+        @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
+        private CommandSpec spec;
+
+        @Override
+        public Integer call() {
+            BookieConfig settings = options.toStart();
+            BookKeeperDirectories.first(settings.layout().all()).ifPresent(Start::refuse);
+            try (ShutdownSignal running = new ShutdownSignal();
+                    BookieAdmin admin = settings.admin().on() ? BookieAdmin.listen(settings) : null) {
+                BookieConfig config = admin == null ? settings : admin.published();
+                BookieHost host = new BookieHost(config.layout());
+                BookieProcess bookie = start(config, host);
+                if (admin != null) {
+                    admin.serve(bookie);
+                }
+                if (output.json()) {
+                    Map<String, Object> line = new LinkedHashMap<>();
+                    line.put("ready", true);
+                    line.put("bookie", bookie.id().value());
+                    line.put("address", bookie.address().toString());
+                    if (admin != null) {
+                        line.put("admin", admin.address().toString());
+                    }
+                    line.put("pid", ProcessHandle.current().pid());
+                    System.out.println(JsonOutput.line(line));
+                } else {
+                    System.out.println("ready bookie=" + bookie.id() + " address=" + bookie.address()
+                            + (admin == null ? "" : " admin=" + admin.address()));
+                }
+                running.await(host.left());
+                while (!running.told()) {
+                    config = config.goingOn(bookie.address(), host.left().join());
+                    bookie.crash().join();
+                    host = new BookieHost(config.layout());
+                    bookie = start(config, host);
+                    if (admin != null) {
+                        admin.serve(bookie);
+                    }
+                    running.await(host.left());
+                }
+                bookie.stop().join();
+            }
+            return ExitCode.OK;
+        }
+
+        private BookieProcess start(BookieConfig config, BookieHost host) {
+            try {
+                return BookieProcess.start(config, host, "db").join();
+            } catch (CompletionException failure) {
+                if (Futures.cause(failure) instanceof BookieException.Refused refusal
+                        && !refusal.claims().isEmpty()) {
+                    throw IdentityReport.failure(refusal, spec);
+                }
+                throw failure;
+            }
+        }
+
+        private static void refuse(Path stock) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "%s holds the data of a BookKeeper bookie, which Daybook does not read; name another directory, or have the cluster copy that data first, as docs/operations.md says under 'From BookKeeper, bookie by bookie'"
+                            .formatted(stock));
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "Prints the bookies of the cluster: those that are up, and those that are known but gone.",
+            footer = {"", "Example: daybook bookie list -o json"})
+    static final class ListAll extends ConnectedCommand {
+        @Override
+        protected int run(Connection connection) {
+            BookieRegistry registry = connection.registry();
+            Membership members = registry.follow(connection.loop()).join();
+            List<BookieId> known = registry.all(connection.loop()).join();
+            registry.close();
+            Map<BookieId, RegisteredBookie> registered = new TreeMap<>();
+            registered.putAll(members.writable());
+            registered.putAll(members.readOnly());
+            SortedMap<BookieId, HostPort> last = registered.keySet().containsAll(known)
+                    ? Collections.emptySortedMap()
+                    : new BookieAddresses(connection.store(), connection.layout())
+                            .all(connection.loop())
+                            .join();
+            Table table = new Table("bookie", "state", "address", "labels", "admin");
+            for (BookieId id : known) {
+                if (!registered.containsKey(id)) {
+                    HostPort address = last.get(id);
+                    table.row(id, "DOWN", address == null ? "" : address.toString(), "", "");
+                }
+            }
+            registered.forEach((id, bookie) -> table.row(
+                    id,
+                    members.readOnly().containsKey(id) ? "READ_ONLY" : "WRITABLE",
+                    bookie.address() == null ? "" : bookie.address().toString(),
+                    bookie.labels().toString(),
+                    bookie.admin() == null ? "" : bookie.admin().toString()));
+            table.print(System.out, output.json());
+            return ExitCode.OK;
+        }
+    }
+}

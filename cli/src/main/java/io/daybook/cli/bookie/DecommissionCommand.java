@@ -1,0 +1,113 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.bookie.repair.Drain;
+import io.daybook.cli.cluster.OtherCopiesCheck;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.ledger.LedgerOwners;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.DryRunOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.BookieOrderStore;
+import io.daybook.ledger.metadata.BookieOrders;
+import io.daybook.ledger.metadata.Cookie;
+import io.daybook.ledger.metadata.CookieStore;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.WriteOutcome;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook bookie decommission}: the cluster forgets a bookie that nothing needs. */
+@Command(
+        name = "decommission",
+        description = {
+            "Has the cluster forget a bookie that is stopped and empty, or was lost and repaired.",
+            "The bookie cannot start again with its old directories. The command first reads one copy of every entry in the cluster. It exits with 6 if an entry has no readable copy, or if a ledger still needs the bookie."
+        },
+        footer = {"", "Example: daybook bookie decommission b1"})
+final class DecommissionCommand extends SingleBookieCommand {
+    @Mixin
+    private final DryRunOptions dryRun = new DryRunOptions();
+
+    @Option(names = "--no-verify", description = "do not read the entries of the cluster first")
+    private boolean noVerify;
+
+    @Override
+    protected int run(Connection connection) {
+        BookieId bookie = bookie(connection);
+        try (RepairAccess access = connection.repairs()) {
+            forget(access, bookie, !noVerify, dryRun, output);
+            return ExitCode.OK;
+        }
+    }
+
+    /**
+     * Has the cluster forget a bookie. Fails the command if a ledger still needs it.
+     *
+     * @param verify whether to check first that every entry in the cluster has a readable copy
+     */
+    static void forget(
+            RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
+        Loop loop = access.home().loop();
+        Versioned<Cookie> cookie = cookie(access, bookie);
+        Drain drain = new Drain(access, bookie);
+        Drain.Left left = drain.step(true).join();
+        if (left.ledgers() > 0) {
+            LedgerOwners owners = new LedgerOwners(access);
+            String examples = drain.pending().join().stream()
+                    .map(pending ->
+                            owners.find(pending.ledger(), pending.metadata()).describe(pending.ledger()))
+                    .collect(Collectors.joining(", "));
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "%d ledgers still need bookie %s, such as %s; 'daybook bookie replace %s' has them copied first"
+                            .formatted(left.ledgers(), bookie, examples, bookie));
+        }
+        if (!left.certain()) {
+            throw OtherCopiesCheck.unreadableMetadata(bookie);
+        }
+        if (verify) {
+            OtherCopiesCheck.proveAll(access, bookie, output);
+        }
+        cookie(access, bookie); // it may have been started meanwhile
+        if (dryRun.proceed("forget bookie " + bookie)) {
+            WriteOutcome outcome = new CookieStore(
+                            access.store(), access.store().cluster())
+                    .delete(bookie, cookie.version(), loop)
+                    .join();
+            if (!(outcome instanceof WriteOutcome.Applied)) {
+                throw new CommandFailure(
+                        ExitCode.REFUSED,
+                        "bookie %s was started or changed just now; run this again".formatted(bookie));
+            }
+            new BookieOrderStore(access.store(), access.store().cluster())
+                    .change(bookie, before -> BookieOrders.NONE, loop)
+                    .join();
+            System.err.printf("bookie %s is forgotten; its directories may be deleted%n", bookie);
+        }
+    }
+
+    /** What binds a bookie to the cluster; fails the command if the bookie is up or unknown. */
+    static Versioned<Cookie> cookie(RepairAccess access, BookieId bookie) {
+        if (access.registry().members().find(bookie) != null) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "bookie %s is up; empty it with 'daybook bookie drain %s', stop it, and run this again"
+                            .formatted(bookie, bookie));
+        }
+        Versioned<Cookie> cookie = new CookieStore(
+                        access.store(), access.store().cluster())
+                .read(bookie, access.home().loop())
+                .join();
+        if (cookie == null) {
+            throw new CommandFailure(
+                    ExitCode.NOT_FOUND, "the cluster knows no bookie %s; see 'daybook bookie list'".formatted(bookie));
+        }
+        return cookie;
+    }
+}

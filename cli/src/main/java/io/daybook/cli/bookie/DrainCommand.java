@@ -1,0 +1,203 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.SystemClock;
+import io.daybook.bookie.repair.Drain;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.ledger.LedgerOwners;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.BookieOrderStore;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import io.daybook.ledger.metadata.RepairSwitch;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code daybook bookie drain}: empties a bookie before it is taken away. */
+@Command(
+        name = "drain",
+        description = {
+            "Moves all copies of a bookie to other bookies, so that it can be removed.",
+            "The bookie becomes read-only and serves its copies until they have moved. Writers leave it by themselves, even if they are idle. If the command is interrupted, the work continues; run it again to see the progress."
+        },
+        footer = {"", "Example: daybook bookie drain b1 --dry-run"})
+final class DrainCommand extends SingleBookieCommand {
+    private static final Duration LOOK = Duration.ofSeconds(2);
+
+    /** After this many polls without progress, the command says what it is waiting for. */
+    private static final int STALLED_POLLS = 4;
+
+    @Option(names = "--dry-run", description = "only say what there is to do")
+    private boolean dryRun;
+
+    @Override
+    protected int run(Connection connection) {
+        BookieId bookie = bookie(connection);
+        try (RepairAccess access = connection.repairs()) {
+            RegisteredBookie up = access.registry().members().find(bookie);
+            if (up == null) {
+                throw new CommandFailure(
+                        ExitCode.NOT_FOUND,
+                        "bookie %s is not up; what a lost bookie had is made anew without this command"
+                                .formatted(bookie));
+            }
+            if (!dryRun && !up.takesOrders() && !up.readOnly()) { // it would never get empty
+                throw new CommandFailure(
+                        ExitCode.REFUSED,
+                        "bookie %s is a bookie of BookKeeper, and takes new entries; start it again with forceReadOnlyBookie=true in its configuration, then run this again"
+                                .formatted(bookie));
+            }
+            if (!dryRun) {
+                checkRepairIsOn(access);
+            }
+            Drain drain = new Drain(access, bookie);
+            Drain.Left all = survey(drain, bookie, access);
+            if (!dryRun) {
+                if (up.takesOrders()) {
+                    new BookieOrderStore(access.store(), access.store().cluster())
+                            .change(
+                                    bookie,
+                                    before -> before.withReadOnly(true),
+                                    access.home().loop())
+                            .join();
+                }
+                follow(drain, all, access);
+                System.out.println(
+                        "bookie %s is empty: stop it, then 'daybook bookie decommission %s'".formatted(bookie, bookie));
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    /** Nobody copies anything while it is off. */
+    static void checkRepairIsOn(RepairAccess access) {
+        if (!new RepairSwitch(access.store(), access.store().cluster())
+                .on(access.home().loop())
+                .join()) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "nothing is copied while the repair of this cluster is off; first run 'daybook cluster repair --on'");
+        }
+    }
+
+    /** Says how much there is to move; fails the command if the other bookies cannot take it. */
+    static Drain.Left survey(Drain drain, BookieId bookie, RepairAccess access) {
+        Drain.Left all = drain.step(true).join();
+        long others = access.registry().members().writable().keySet().stream()
+                .filter(other -> !other.equals(bookie))
+                .count();
+        if (all.bookiesNeeded() > others) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "ledgers of bookie %s are spread over %d bookies, and only %d others take entries; start more first"
+                            .formatted(bookie, all.bookiesNeeded(), others));
+        }
+        System.out.printf(
+                "%d ledgers with up to %s are on bookie %s, %d of them still written to%n",
+                all.ledgers(), DataSize.bytes(all.bytes()), bookie, all.open());
+        return all;
+    }
+
+    /** Marks the bookie's ledgers for repair and waits until all have moved. Fails if repair is switched off. */
+    static void follow(Drain drain, Drain.Left all, RepairAccess access) {
+        int left = all.ledgers();
+        do {
+            left = followProgress(drain, left, access);
+            if (left > 0) {
+                left = awaitProgress(drain, left, access);
+            }
+        } while (left > 0);
+    }
+
+    /** Shows progress until the drain ends or stalls, when an estimate would only grow. Returns the ledgers left. */
+    private static int followProgress(Drain drain, int total, RepairAccess access) {
+        try (Progress progress = new Progress("moving", "ledgers", total, SystemClock.INSTANCE)) {
+            // A step marks all ledgers, which can take long. The first ones move in the meantime.
+            Promise<Drain.Left> marking = drain.step(false);
+            long movedBefore = drain.moved().join();
+            long shown = 0;
+            while (!marking.isDone()) {
+                pause(access.home().loop());
+                shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
+            }
+            Drain.Left left = marking.join();
+            int stalled = 0;
+            while (left.ledgers() > 0 && !isStalled(left, stalled)) {
+                int before = left.ledgers();
+                left = poll(drain, access);
+                stalled = left.ledgers() < before ? 0 : stalled + 1;
+                shown = advance(progress, shown, total - left.ledgers());
+            }
+            return left.ledgers();
+        }
+    }
+
+    /** Copying a large ledger takes a while, but a live writer leaves the bookie within one poll. */
+    private static boolean isStalled(Drain.Left left, int pollsWithoutProgress) {
+        return pollsWithoutProgress >= (left.open() == left.ledgers() ? 1 : STALLED_POLLS);
+    }
+
+    private static long advance(Progress progress, long shown, long done) {
+        if (done > shown) {
+            progress.reach(done);
+        }
+        return Math.max(shown, done);
+    }
+
+    /** Says what the drain is waiting for, whenever that changes, until a ledger has moved. Returns the ledgers left. */
+    private static int awaitProgress(Drain drain, int stalledAt, RepairAccess access) {
+        List<String> printed = List.of();
+        int left = stalledAt;
+        while (left >= stalledAt) {
+            LedgerOwners owners = new LedgerOwners(access);
+            List<String> reasons = drain.pending().join().stream()
+                    .map(pending -> explain(pending, owners.find(pending.ledger(), pending.metadata())))
+                    .toList();
+            if (!reasons.equals(printed)) {
+                System.err.printf("waiting for %d ledgers%s%n", left, left > reasons.size() ? ", including:" : ":");
+                reasons.forEach(reason -> System.err.println("  " + reason));
+                printed = reasons;
+            }
+            left = poll(drain, access).ledgers();
+        }
+        return left;
+    }
+
+    /** Says why a ledger has not moved yet, and what an operator can do about it. */
+    static String explain(Drain.Pending pending, LedgerOwners.Use use) {
+        String reason;
+        if (!pending.obstacle().isEmpty()) {
+            reason = pending.obstacle();
+        } else if (!pending.needsWriter()) {
+            reason = "its entries are being copied";
+        } else if (use.hasLiveWriter()) {
+            reason =
+                    "its writer has not left the bookie yet; if it does not, 'daybook ledger recover %s' makes it continue in a new segment"
+                            .formatted(pending.ledger());
+        } else {
+            reason =
+                    "it is open, and no writer has left the bookie; if its writer has stopped, close it with 'daybook ledger recover %s', which would fence a live one"
+                            .formatted(pending.ledger());
+        }
+        return use.describe(pending.ledger()) + ": " + reason;
+    }
+
+    private static Drain.Left poll(Drain drain, RepairAccess access) {
+        checkRepairIsOn(access);
+        pause(access.home().loop());
+        return drain.step(false).join();
+    }
+
+    private static void pause(Loop loop) {
+        Promise<Void> pause = loop.promise();
+        loop.schedule(LOOK.toNanos(), () -> pause.complete(null));
+        pause.join();
+    }
+}

@@ -1,0 +1,52 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.bookie.BookieException.Refused;
+import io.daybook.bookie.IdentityClaim;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Tells people why a bookie may not start as who it is: what was compared, and the command that helps. */
+final class IdentityReport {
+    private IdentityReport() {}
+
+    /** What each place says, side by side. */
+    static Table table(List<IdentityClaim> claims) {
+        Table table = new Table("where", "bookie", "cluster", "incarnation", "generation", "id");
+        for (IdentityClaim claim : claims) {
+            table.row(
+                    claim.where(),
+                    claim.bookie(),
+                    claim.cluster(),
+                    Objects.requireNonNullElse(claim.incarnation(), ""),
+                    Objects.requireNonNullElse(claim.generation(), ""),
+                    claim.directories());
+        }
+        return table;
+    }
+
+    /** Why, what to do, and if a command does it, that one, with the options of {@code asked}. */
+    static String sentence(Refused refusal, CommandSpec asked) {
+        return refusal.command().isEmpty()
+                ? String.valueOf(refusal.getMessage())
+                : refusal.getMessage() + ": " + SuggestedCommand.of(asked, refusal.command(), Set.of());
+    }
+
+    /** The end of a command that was to start a bookie. */
+    static CommandFailure failure(Refused refusal, CommandSpec asked) {
+        ByteArrayOutputStream table = new ByteArrayOutputStream();
+        table(refusal.claims()).print(new PrintStream(table, true, StandardCharsets.UTF_8), false);
+        return new CommandFailure(
+                ExitCode.FAILED,
+                sentence(refusal, asked) + "\n"
+                        + table.toString(StandardCharsets.UTF_8).stripTrailing(),
+                refusal);
+    }
+}

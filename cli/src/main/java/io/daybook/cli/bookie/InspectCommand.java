@@ -1,0 +1,319 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.time.SystemClock;
+import io.daybook.bookie.BookieException;
+import io.daybook.bookie.DurableLog.Kind;
+import io.daybook.bookie.disk.Layout;
+import io.daybook.bookie.entrylog.EntryRun;
+import io.daybook.bookie.entrylog.FileContents;
+import io.daybook.bookie.index.EntryIndex;
+import io.daybook.bookie.index.StoppedIndex;
+import io.daybook.bookie.journal.JournalConfig;
+import io.daybook.bookie.journal.JournalPosition;
+import io.daybook.bookie.journal.JournalSurvey;
+import io.daybook.bookie.journal.Replayed;
+import io.daybook.bookie.tools.EntryIdRanges;
+import io.daybook.bookie.tools.EntryLogFiles;
+import io.daybook.bookie.tools.EntryLogFiles.EntryFile;
+import io.daybook.bookie.tools.StoppedBookie;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.FileTrees;
+import io.daybook.ledger.LedgerId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook bookie inspect …}: what is in the files of a bookie that does not run. */
+@Command(
+        name = "inspect",
+        description = "Checks the files of a stopped bookie without changing them; exits 7 if something is wrong.",
+        subcommands = {
+            InspectCommand.OfJournal.class,
+            InspectCommand.OfEntryLogs.class,
+            InspectCommand.OfIndex.class,
+            InspectIdentity.class
+        })
+final class InspectCommand extends CommandGroup {
+
+    /** What the commands take. */
+    abstract static class Base implements Callable<Integer> {
+        @Mixin
+        private final BookieOptions options = new BookieOptions();
+
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        @Option(names = "--ledger", paramLabel = "ID", description = "only what concerns this ledger")
+        @Nullable
+        Long ledger;
+
+        @Override
+        public Integer call() throws IOException {
+            try (StoppedBookie bookie = StoppedBookie.open(options.read(Map.of()))) {
+                return inspect(bookie) ? ExitCode.OK : ExitCode.PROBLEMS;
+            }
+        }
+
+        /** Prints what it finds; false if something is wrong. */
+        abstract boolean inspect(StoppedBookie bookie) throws IOException;
+
+        void print(Table table) {
+            table.print(System.out, output.json());
+        }
+    }
+
+    @Command(
+            name = "journal",
+            description = "Prints the journal's files, what a start would replay, and how the journal ends.",
+            footer = {
+                "",
+                "END is CLEAN, TORN (a group was being written and never acknowledged: no loss), or DAMAGED (acknowledged records may be lost).",
+                "",
+                "Example: daybook bookie inspect journal --journal /disk1/journal --data /disk2/data"
+            })
+    static final class OfJournal extends Base {
+
+        /** What was found in one file. */
+        private static final class Found {
+            private final TreeSet<JournalPosition> groups = new TreeSet<>();
+            private final TreeMap<Kind, EntryIdRanges> ofLedger = new TreeMap<>();
+            private long records;
+        }
+
+        @Override
+        boolean inspect(StoppedBookie bookie) throws IOException {
+            boolean fine = true;
+            for (JournalConfig journal : bookie.config().journal().each()) {
+                fine &= inspect(bookie, journal);
+            }
+            return fine;
+        }
+
+        private boolean inspect(StoppedBookie bookie, JournalConfig journal) throws IOException {
+            TreeMap<Long, Found> found = new TreeMap<>();
+            JournalSurvey survey = bookie.await(() -> JournalSurvey.run(
+                    journal, bookie.disk(), bookie.loop(), (group, kind, ledgerId, entryId, payload) -> {
+                        payload.release();
+                        Found file = found.computeIfAbsent(group.file(), none -> new Found());
+                        file.groups.add(group);
+                        file.records++;
+                        if (Objects.equals(ledger, ledgerId)) {
+                            file.ofLedger
+                                    .computeIfAbsent(kind, none -> new EntryIdRanges())
+                                    .add(entryId);
+                        }
+                        return null;
+                    }));
+            if (ledger == null) {
+                printFiles(journal.directory(), survey, found);
+            } else {
+                Table table = new Table("file", "record", "firstEntry", "lastEntry");
+                found.forEach((number, file) -> file.ofLedger.forEach((kind, entries) ->
+                        entries.all().forEach(range -> table.row(number, kind, range.first(), range.last()))));
+                print(table);
+            }
+            Replayed replayed = survey.replayed();
+            Table end = new Table("end", "file", "offset", "records", "reason");
+            String state = replayed instanceof Replayed.Corrupt ? "DAMAGED" : survey.torn() ? "TORN" : "CLEAN";
+            end.row(
+                    state,
+                    replayed.tail().file(),
+                    replayed.tail().offset(),
+                    replayed.records(),
+                    replayed instanceof Replayed.Corrupt corrupt ? corrupt.why() : "");
+            print(end);
+            return replayed instanceof Replayed.Clean;
+        }
+
+        private void printFiles(Path directory, JournalSurvey survey, TreeMap<Long, Found> found) throws IOException {
+            JournalPosition mark = survey.mark();
+            Table table = new Table("file", "bytes", "state", "groups", "records");
+            for (long number : survey.files()) {
+                Found file = found.getOrDefault(number, new Found());
+                String state = survey.replayed().damagedFiles().contains(number)
+                        ? "DAMAGED"
+                        : mark != null && number < mark.file() ? "RELEASED" : "IN_USE";
+                table.row(
+                        number,
+                        Files.size(Layout.journalFile(directory, number)),
+                        state,
+                        file.groups.size(),
+                        file.records);
+            }
+            print(table);
+        }
+    }
+
+    @Command(
+            name = "entrylog",
+            description = "Checks every block of the entry logs, and that each file is there that must be.",
+            footer = {
+                "",
+                "STATE is WHOLE, DAMAGED, MISSING, or UNLISTED (left by a flush that did not end; the journal has its entries).",
+                "Damage is reported to the cluster, so that the bookie has it repaired at its next start.",
+                "",
+                "Example: daybook bookie inspect entrylog --config bookie.yaml --ledger 7"
+            })
+    static final class OfEntryLogs extends Base {
+        private final TreeSet<LedgerId> damagedLedgers = new TreeSet<>();
+
+        @Override
+        boolean inspect(StoppedBookie bookie) throws IOException {
+            EntryLogFiles files = EntryLogFiles.of(bookie);
+            Table table = ledger == null
+                    ? new Table("file", "bytes", "state", "entries", "ledgers", "blocks", "damagedBlocks")
+                    : new Table("file", "firstEntry", "lastEntry", "state");
+            boolean fine = true;
+            long done = 0;
+            try (Progress progress =
+                    new Progress("checking", "files", files.all().size(), SystemClock.INSTANCE)) {
+                for (EntryFile file : files.all()) {
+                    fine &= check(files, file, table);
+                    progress.reach(++done);
+                }
+            }
+            print(table);
+            if (!fine) {
+                DamageReport.send(bookie.config(), damagedLedgers);
+            }
+            if (files.manifest().copies() < 2 && !files.all().isEmpty()) {
+                System.err.println(
+                        files.manifest().copies() == 0
+                                ? "no copy of the manifest can be read: files may be missing of which nobody knows"
+                                : "one copy of the manifest cannot be read; the next start writes it again");
+                fine &= files.manifest().copies() == 1;
+            }
+            return fine;
+        }
+
+        private boolean check(EntryLogFiles files, EntryFile file, Table table) throws IOException {
+            FileContents contents = files.contents(file);
+            TreeSet<Long> ledgers = new TreeSet<>();
+            TreeSet<LedgerId> inDamagedBlocks = new TreeSet<>();
+            long[] counts = new long[3]; // entries, blocks, damaged blocks
+            EntryIdRanges whole = new EntryIdRanges();
+            EntryIdRanges damaged = new EntryIdRanges();
+            files.eachBlock(file, contents, (runs, block) -> {
+                counts[1]++;
+                counts[2] += block == null ? 1 : 0;
+                for (EntryRun run : runs) {
+                    ledgers.add(run.ledgerId());
+                    if (block == null) {
+                        inDamagedBlocks.add(new LedgerId(run.ledgerId()));
+                    }
+                    counts[0] += run.ids().count();
+                    if (Objects.equals(ledger, run.ledgerId())) {
+                        run.ids().forEach(block == null ? damaged::add : whole::add);
+                    }
+                }
+            });
+            boolean unlisted = file.listing() == null && files.manifest().copies() > 0;
+            boolean fine = unlisted || (contents.complete() && counts[2] == 0);
+            if (!fine) {
+                damagedLedgers.addAll(inDamagedBlocks);
+            }
+            if (ledger != null) {
+                whole.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "WHOLE"));
+                damaged.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "DAMAGED"));
+                return fine;
+            }
+            table.row(
+                    file.number(),
+                    file.path() == null ? 0 : Files.size(file.path()),
+                    file.path() == null ? "MISSING" : unlisted ? "UNLISTED" : fine ? "WHOLE" : "DAMAGED",
+                    counts[0],
+                    ledgers.size(),
+                    counts[1],
+                    counts[2]);
+            return fine;
+        }
+    }
+
+    @Command(
+            name = "index",
+            description = "Compares the index with the entry logs that it is made from.",
+            footer = {
+                "",
+                "STATE is EQUAL, BEHIND (the next start adds the newest files), or DIFFERENT (delete the folder index: the next start makes it again).",
+                "",
+                "Example: daybook bookie inspect index --config bookie.yaml"
+            })
+    static final class OfIndex extends Base {
+        @Override
+        boolean inspect(StoppedBookie bookie) throws IOException {
+            EntryLogFiles files = EntryLogFiles.of(bookie);
+            Path scratch = Files.createTempDirectory("daybook-index");
+            try (StoppedIndex stopped =
+                            StoppedIndex.open(bookie.config().layout().index());
+                    EntryIndex made = EntryIndex.rocks(scratch, DataSize.mebibytes(64), 64)) {
+                return compare(files, stopped, made);
+            } catch (BookieException.Damaged unreadable) {
+                System.err.println("daybook: " + unreadable.getMessage());
+                return false;
+            } finally {
+                FileTrees.delete(scratch);
+            }
+        }
+
+        private boolean compare(EntryLogFiles files, StoppedIndex stopped, EntryIndex made) {
+            long[] known = stopped.index().files();
+            List<EntryFile> listed = files.inUse();
+            boolean first = known.length <= listed.size();
+            for (int i = 0; i < known.length && first; i++) {
+                first = listed.get(i).number() == known[i];
+            }
+            TreeSet<Long> ledgers = new TreeSet<>(stopped.ledgers());
+            for (EntryFile file : listed.subList(0, Math.min(known.length, listed.size()))) {
+                FileContents contents = files.contents(file);
+                made.publish(contents);
+                contents.runs().forEach(run -> ledgers.add(run.ledgerId()));
+            }
+            Table different = new Table("ledger", "entriesInIndex", "entriesInFiles");
+            long entries = 0;
+            boolean same = true;
+            for (long each : ledgers) {
+                if (ledger != null && ledger != each) {
+                    continue;
+                }
+                long[] indexed = stopped.index().entries(each);
+                long[] stored = made.entries(each);
+                entries += indexed.length;
+                boolean equal = Arrays.equals(indexed, stored)
+                        && Objects.equals(stopped.index().ledger(each), made.ledger(each));
+                if (!equal || ledger != null) {
+                    different.row(each, indexed.length, stored.length);
+                }
+                same &= equal;
+            }
+            Table table = new Table("state", "files", "listedFiles", "ledgers", "entries");
+            boolean fine = same && first;
+            table.row(
+                    !fine ? "DIFFERENT" : known.length < listed.size() ? "BEHIND" : "EQUAL",
+                    known.length,
+                    listed.size(),
+                    ledgers.size(),
+                    entries);
+            print(table);
+            if (!same || ledger != null) {
+                print(different);
+            }
+            return fine;
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.bookie.disk.Layout;
+import io.daybook.bookie.server.BookieConfig;
+import io.daybook.bookie.tools.EntryIdRanges;
+import io.daybook.bookie.tools.Salvage;
+import io.daybook.bookie.tools.StoppedBookie;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code daybook bookie salvage}: what a damaged bookie still has, as a bookie that starts. */
+@Command(
+        name = "salvage",
+        description =
+                "Copies all entries that a stopped bookie's files still have, each checked, into a new folder that a bookie starts from; prints what is lost, and exits 7 if anything is.",
+        footer = {"", "Example: daybook bookie salvage --config bookie.yaml --into /disk3/salvaged"})
+final class SalvageCommand implements Callable<Integer> {
+    @Mixin
+    private final BookieOptions options = new BookieOptions();
+
+    @Mixin
+    private final OutputOptions output = new OutputOptions();
+
+    @Option(names = "--into", required = true, paramLabel = "DIR", description = "a new or empty folder")
+    private Path into = Path.of("");
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
+    private CommandSpec spec;
+
+    @Override
+    public Integer call() throws IOException {
+        BookieConfig config = options.read(Map.of());
+        checkNew(config);
+        Salvage.Result result;
+        try (StoppedBookie bookie = StoppedBookie.open(config);
+                SalvageProgress progress = new SalvageProgress()) {
+            result = Salvage.run(bookie, into.toAbsolutePath(), progress);
+        }
+        Table lost = new Table("ledger", "firstLost", "lastLost", "certain");
+        add(result.lost(), true, lost);
+        add(result.gaps(), false, lost);
+        if (!result.lost().isEmpty() || !result.gaps().isEmpty()) {
+            lost.print(System.out, output.json());
+        }
+        Table summary = new Table("ledgers", "entries", "lostEntries", "moreMayBeLost");
+        long count =
+                result.lost().values().stream().mapToLong(EntryIdRanges::count).sum();
+        summary.row(result.ledgers(), result.entries(), count, !result.doubts().isEmpty());
+        summary.print(System.out, output.json());
+        result.doubts().forEach(System.err::println);
+        System.err.println("start it, in the place of the damaged one, with: " + start(result.directories()));
+        return count == 0 && result.doubts().isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS;
+    }
+
+    /** Shows the progress and the warnings of a salvage run on standard error. */
+    private static final class SalvageProgress implements Salvage.Listener, AutoCloseable {
+        private @Nullable Progress progress;
+
+        @Override
+        public void onProgress(int filesDone, int filesTotal) {
+            if (progress == null) {
+                progress = new Progress("salvaging", "files", filesTotal, SystemClock.INSTANCE);
+            }
+            progress.reach(filesDone);
+        }
+
+        @Override
+        public void onWarning(String message) {
+            System.err.println("daybook: " + message);
+        }
+
+        @Override
+        public void close() {
+            if (progress != null) {
+                progress.close();
+            }
+        }
+    }
+
+    private static void name(List<Path> directories, String option, String key, List<String> words) {
+        String all = String.join(",", directories.stream().map(Path::toString).toList());
+        words.addAll(directories.size() == 1 ? List.of(option, all) : List.of("--set", key + "=" + all));
+    }
+
+    private static void add(Map<Long, EntryIdRanges> entries, boolean certain, Table table) {
+        entries.forEach((ledger, ranges) ->
+                ranges.all().forEach(range -> table.row(ledger, range.first(), range.last(), certain)));
+    }
+
+    private String start(Layout directories) {
+        List<String> more = new ArrayList<>(List.of("start"));
+        name(directories.allJournals(), "--journal", "bookie.journal.directory", more);
+        name(directories.allData(), "--data", "bookie.storage.directories", more);
+        return SuggestedCommand.of(spec, more, Set.of("--journal", "--data"));
+    }
+
+    private void checkNew(BookieConfig config) throws IOException {
+        Path target = into.toAbsolutePath().normalize();
+        for (Path directory : config.layout().all()) {
+            if (target.startsWith(directory.toAbsolutePath().normalize())) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "--into %s lies in the damaged folder %s, which stays as it is; name another, best on another disk"
+                                .formatted(into, directory));
+            }
+        }
+        if (!Files.exists(target)) {
+            return;
+        }
+        if (Files.isDirectory(target)) {
+            try (Stream<Path> there = Files.list(target)) {
+                if (there.findFirst().isEmpty()) {
+                    return;
+                }
+            }
+        }
+        throw new CommandFailure(ExitCode.USAGE, "--into %s is not an empty folder; name a new one".formatted(into));
+    }
+}

@@ -1,0 +1,133 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.time.SystemClock;
+import io.daybook.cli.cluster.AuditCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.ledger.LedgerTable;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import io.daybook.ledger.metadata.RepairNotes;
+import io.daybook.ledger.metadata.ScrubState;
+import io.daybook.ledger.metadata.ScrubState.Phase;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+import picocli.CommandLine.Command;
+
+/** {@code daybook bookie scrub}: has a running bookie verify everything that it stores. */
+@Command(
+        name = "scrub",
+        description = {
+            "Has a running bookie read all its entries from disk and verify their checksums. Damaged ledgers are repaired from other bookies.",
+            "Exits with 7 if entries are damaged or missing, and with 5 if the bookie is down. If this command is interrupted, the scrub continues; run it again to follow it."
+        },
+        footer = {"", "Example: daybook bookie scrub b1"})
+final class ScrubCommand extends SingleBookieCommand {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    @Override
+    protected int run(Connection connection) {
+        BookieId bookie = bookie(connection);
+        try (RepairAccess access = connection.repairs()) {
+            checkCanScrub(access, bookie);
+            ScrubState.in(access.store(), access.store().cluster())
+                    .update(bookie, ScrubState::requested, access.home().loop())
+                    .join();
+            ScrubState result = follow(access, bookie);
+            if (result.phase() == Phase.FAILED) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "bookie %s could not verify all its entries: %s; see its log"
+                                .formatted(bookie, result.failure()));
+            }
+            print(access, bookie, result);
+            if (result.damagedLedgers() == 0) {
+                return ExitCode.OK;
+            }
+            System.err.println("the bookie has requested their repair; 'daybook cluster audit' shows the progress");
+            AuditCommand.warnIfNothingRepairs(access);
+            return ExitCode.PROBLEMS;
+        }
+    }
+
+    private static void checkCanScrub(RepairAccess access, BookieId bookie) {
+        RegisteredBookie registered = access.registry().members().find(bookie);
+        if (registered == null) {
+            throw access.registry().all(access.home().loop()).join().contains(bookie)
+                    ? new CommandFailure(
+                            ExitCode.UNAVAILABLE,
+                            "bookie %s is down; start it, or check its files with 'daybook bookie inspect entrylog'"
+                                    .formatted(bookie))
+                    : new CommandFailure(
+                            ExitCode.NOT_FOUND,
+                            "the cluster knows no bookie %s; see 'daybook bookie list'".formatted(bookie));
+        }
+        if (!registered.can(ScrubState.FEATURE)) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "bookie %s runs BookKeeper or an older Daybook, and cannot scrub on request; use 'daybook cluster audit --copies --repair'"
+                            .formatted(bookie));
+        }
+    }
+
+    /** Shows the progress, and returns the final state. */
+    private static ScrubState follow(RepairAccess access, BookieId bookie) {
+        ScrubState started = await(access, bookie, state -> state.totalLedgers() > 0);
+        if (started.phase() != Phase.PENDING) {
+            return started;
+        }
+        try (Progress progress = new Progress("scrubbing", "ledgers", started.totalLedgers(), SystemClock.INSTANCE)) {
+            return await(access, bookie, state -> {
+                progress.reach(state.ledgers());
+                return false;
+            });
+        }
+    }
+
+    /** Polls until the scrub has ended or {@code enough} accepts its state. */
+    private static ScrubState await(RepairAccess access, BookieId bookie, Predicate<ScrubState> enough) {
+        RepairNotes<ScrubState> states =
+                ScrubState.in(access.store(), access.store().cluster());
+        Loop loop = access.home().loop();
+        while (true) {
+            ScrubState state = states.read(bookie, loop).join();
+            if (enough.test(state) || state.phase() != Phase.PENDING) {
+                return state;
+            }
+            if (access.registry().members().find(bookie) == null) {
+                throw new CommandFailure(
+                        ExitCode.UNAVAILABLE,
+                        "bookie %s went down during the scrub, which starts again when the bookie does"
+                                .formatted(bookie));
+            }
+            Async.delay(loop, POLL_INTERVAL).join();
+        }
+    }
+
+    private void print(RepairAccess access, BookieId bookie, ScrubState result) {
+        if (!result.damaged().isEmpty()) {
+            LedgerTable table = new LedgerTable(access, "ledger", "problem");
+            result.damaged().forEach(ledger -> table.row(ledger, ledger.value(), "has damaged or missing entries"));
+            table.print(System.out, output.json());
+        }
+        Map<String, Object> summary = new LinkedHashMap<>();
+        summary.put("bookie", bookie.value());
+        summary.put("ledgers", result.ledgers());
+        summary.put("entries", result.entries());
+        summary.put("bytesRead", result.bytes());
+        summary.put("damagedLedgers", result.damagedLedgers());
+        System.out.println(
+                output.json()
+                        ? JsonOutput.line(summary)
+                        : "bookie %s has verified %d entries of %d ledgers; %d ledgers are damaged"
+                                .formatted(bookie, result.entries(), result.ledgers(), result.damagedLedgers()));
+    }
+}

@@ -1,0 +1,79 @@
+package io.daybook.cli.bookie;
+
+import io.daybook.base.seam.HostPort;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.BookieAddresses;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import picocli.CommandLine.Parameters;
+
+/** A command about one bookie of a cluster. */
+abstract class SingleBookieCommand extends ConnectedCommand {
+    @Parameters(
+            index = "0",
+            paramLabel = "BOOKIE",
+            description = "id or address of the bookie, as 'daybook bookie list' prints them")
+    private String name = "";
+
+    @Override
+    protected void check() {
+        check(name);
+    }
+
+    /** The bookie that the command line names. */
+    final BookieId bookie(Connection connection) {
+        return find(name, connection);
+    }
+
+    /** Refuses what cannot name a bookie. */
+    static void check(String name) {
+        if (!BookieId.valid(name)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "'%s' is not a bookie id; see 'daybook bookie list'".formatted(name));
+        }
+    }
+
+    /** The bookie called {@code name}, else the one that listens there, or did so last. Where there is none, the command finds that out. */
+    static BookieId find(String name, Connection connection) {
+        BookieId id = new BookieId(name);
+        HostPort address;
+        try {
+            address = HostPort.parse(name);
+        } catch (IllegalArgumentException noAddress) {
+            return id;
+        }
+        try (BookieRegistry registry = connection.registry()) {
+            if (registry.all(connection.loop()).join().contains(id)) {
+                return id;
+            }
+            Membership members = registry.follow(connection.loop()).join();
+            Set<BookieId> there = new TreeSet<>();
+            for (Map<BookieId, RegisteredBookie> up : List.of(members.writable(), members.readOnly())) {
+                up.forEach((bookie, registered) -> {
+                    if (address.equals(registered.address())) {
+                        there.add(bookie);
+                    }
+                });
+            }
+            if (there.isEmpty()) {
+                there.addAll(new BookieAddresses(connection.store(), connection.layout())
+                        .at(address, connection.loop())
+                        .join());
+            }
+            if (there.size() > 1) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT, "%s is the address of several bookies, %s; name one".formatted(name, there));
+            }
+            return there.isEmpty() ? id : there.iterator().next();
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.daybook.cli.cluster;
+
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.stream.StreamCommand;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.retention.Janitor;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook cluster …}: the cluster as a whole. */
+@Command(
+        name = "cluster",
+        description = "The cluster as a whole.",
+        subcommands = {
+            ClusterCommand.Init.class,
+            ClusterCommand.Bind.class,
+            ClusterCommand.Upkeep.class,
+            AuditCommand.class,
+            OperationsCommand.class,
+            RepairCommand.class,
+            RestoreReportCommand.class,
+            ResumeGcCommand.class
+        })
+public final class ClusterCommand extends CommandGroup {
+
+    @Command(
+            name = "init",
+            description = "Writes the first metadata of a new cluster; does nothing if there is one already.",
+            footer = {"", "Example: daybook cluster init --metadata zk+hierarchical://127.0.0.1:2181/ledgers"})
+    static final class Init extends ConnectedCommand {
+        @Option(
+                names = "--acl",
+                description =
+                        "let only those use the metadata who have its credentials, also that of a cluster in use; the metadata URI names their file: zk://HOST/ledgers?credentials=FILE")
+        private boolean acl;
+
+        @Option(
+                names = "--stream-root",
+                paramLabel = "PATH",
+                defaultValue = NamespaceOptions.DEFAULT_ROOT,
+                description = "where streams live in ZooKeeper, for --acl (default ${DEFAULT-VALUE})")
+        private String streamRoot = NamespaceOptions.DEFAULT_ROOT;
+
+        @Override
+        protected void check() {
+            CommandFailure.checkUsage(() -> NamespaceLayout.of(streamRoot, NamespaceOptions.DEFAULT_NAME));
+            if (!acl && !streamRoot.equals(NamespaceOptions.DEFAULT_ROOT)) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "--stream-root applies only with --acl: a cluster does not store its stream root; pass it to each proxy and stream command");
+            }
+        }
+
+        @Override
+        protected int run(Connection connection) {
+            ClusterLayout layout = connection.init();
+            if (acl) {
+                connection.protect(streamRoot);
+            }
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("root", layout.root());
+            result.put("instanceId", Objects.requireNonNullElse(layout.instanceId(), "none"));
+            if (output.json()) {
+                System.out.println(JsonOutput.line(result));
+            } else {
+                System.out.println("cluster %s at %s".formatted(result.get("instanceId"), result.get("root")));
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "bind",
+            description =
+                    "Assigns a namespace of an earlier release to this cluster. Needed only if several clusters share a ZooKeeper and the namespace's ledgers do not show whose it is.",
+            footer = {"", "Example: daybook cluster bind --namespace default"})
+    static final class Bind extends ConnectedCommand {
+        @Mixin
+        private final NamespaceOptions namespace = new NamespaceOptions();
+
+        @Override
+        protected void check() {
+            namespace.check();
+        }
+
+        @Override
+        protected int run(Connection connection) {
+            NamespaceLayout bound =
+                    connection.binding(namespace.root, namespace.name).adopt().join();
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("namespace", bound.root());
+            result.put("cluster", connection.layout().root());
+            StreamCommand.print(result, output.json());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "janitor",
+            description =
+                    "Looks after streams until it is interrupted: applies their retention, and deletes what is left of truncated and deleted ones. Of several, one works.",
+            footer = {"", "Example: daybook cluster janitor --metadata zk+hierarchical://127.0.0.1:2181/ledgers"})
+    static final class Upkeep extends ConnectedCommand {
+        @Mixin
+        private final NamespaceOptions namespace = new NamespaceOptions();
+
+        @Override
+        protected void check() {
+            namespace.check();
+        }
+
+        @Override
+        protected int run(Connection connection) throws Exception {
+            try (ShutdownSignal running = new ShutdownSignal();
+                    Janitor janitor = connection.janitor(namespace.root, namespace.name)) {
+                janitor.start();
+                System.err.println("looking after the streams of "
+                        + connection
+                                .binding(namespace.root, namespace.name)
+                                .resolve()
+                                .join()
+                                .root());
+                running.await();
+            }
+            return ExitCode.OK;
+        }
+    }
+}

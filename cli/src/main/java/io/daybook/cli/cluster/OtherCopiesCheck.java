@@ -1,0 +1,99 @@
+package io.daybook.cli.cluster;
+
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.SystemClock;
+import io.daybook.bookie.repair.CopyAudit;
+import io.daybook.bookie.repair.CopyAudit.OnlyCopies;
+import io.daybook.cli.ledger.LedgerTable;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.client.RepairAccess;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+
+/** Verifies that other bookies have readable copies before a bookie's data is given up. */
+public final class OtherCopiesCheck {
+    private OtherCopiesCheck() {}
+
+    /**
+     * Reads every entry of {@code bookie} from the other bookies. If some have no intact copy, prints them and fails the
+     * command.
+     *
+     * @param otherwise what to do if the entries are permanently lost, as the end of a sentence
+     */
+    public static void prove(RepairAccess access, BookieId bookie, OutputOptions output, String otherwise) {
+        CopyAudit audit = new CopyAudit(access);
+        CopyAudit.Named named = audit.naming(bookie).join();
+        int failed = search(access, named.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
+        if (failed > 0) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "%d ledgers may have entries that only bookie %s has intact; start the bookies that do not answer, close open ledgers, and run this again, or, if the entries are permanently lost, %s"
+                            .formatted(failed, bookie, otherwise));
+        }
+        if (!named.certain()) {
+            throw unreadableMetadata(bookie);
+        }
+        System.err.printf(
+                "other bookies have every entry of the %d ledgers of bookie %s, with correct checksums%n",
+                named.ledgers().size(), bookie);
+    }
+
+    /**
+     * Reads one copy of every sealed entry in the cluster. If some have no intact copy, prints them and fails the command.
+     * The metadata no longer says which ledgers were on {@code bookie}, but its disks may hold their last intact copy.
+     */
+    public static void proveAll(RepairAccess access, BookieId bookie, OutputOptions output) {
+        List<LedgerId> ledgers = Arrays.stream(
+                        access.home().metadata().list(access.home().loop()).join())
+                .mapToObj(LedgerId::new)
+                .toList();
+        int failed = search(access, ledgers, new CopyAudit(access)::unreadable, output);
+        if (failed > 0) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "%d ledgers have entries without a readable copy, and the disks of bookie %s may still hold one; keep them, start the bookies that do not answer, and run this again, or give the entries up with --no-verify"
+                            .formatted(failed, bookie));
+        }
+    }
+
+    /** Returns the failure for a cluster in which it is unknown whether ledgers need {@code bookie}. */
+    public static CommandFailure unreadableMetadata(BookieId bookie) {
+        return new CommandFailure(
+                ExitCode.REFUSED,
+                "the metadata of some ledgers cannot be read, and they may need bookie %s; 'daybook cluster audit --copies' names them"
+                        .formatted(bookie));
+    }
+
+    /** Prints the entries that {@code search} finds, and returns the number of ledgers that have any. */
+    static int search(
+            RepairAccess access,
+            List<LedgerId> ledgers,
+            Function<LedgerId, Promise<List<OnlyCopies>>> search,
+            OutputOptions output) {
+        LedgerTable table = new LedgerTable(access, "ledger", "firstEntry", "lastEntry", "reason");
+        int failed = 0;
+        try (Progress progress = new Progress("verifying copies", "ledgers", ledgers.size(), SystemClock.INSTANCE)) {
+            for (int i = 0; i < ledgers.size(); i++) {
+                List<OnlyCopies> found = search.apply(ledgers.get(i)).join();
+                found.forEach(range -> table.row(
+                        range.ledger(),
+                        range.ledger(),
+                        range.first(),
+                        range.last() < 0 ? "" : range.last(),
+                        range.why()));
+                failed += found.isEmpty() ? 0 : 1;
+                progress.reach(i + 1);
+            }
+        }
+        if (failed > 0) {
+            table.print(System.out, output.json());
+        }
+        return failed;
+    }
+}

@@ -1,0 +1,69 @@
+package io.daybook.cli.cluster;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.exec.Loop;
+import io.daybook.bookie.repair.RepairConfig;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.metadata.RepairSwitch;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code daybook cluster repair}: tells all bookies how to go about lost copies. */
+@Command(
+        name = "repair",
+        description =
+                "Switches the repair of lost copies on or off, or says when a bookie counts as lost; for the whole cluster.",
+        footer = {
+            "",
+            "Examples: daybook cluster repair --off",
+            "          daybook cluster repair --lost-after 0s    repairs the ledgers of all bookies that are away now"
+        })
+final class RepairCommand extends ConnectedCommand {
+    @ArgGroup(multiplicity = "1")
+    private Choice choice = new Choice();
+
+    static final class Choice {
+        @Option(names = "--on", description = "copy what is lost")
+        private boolean on;
+
+        @Option(names = "--off", description = "copy nothing until --on, as during work on the network")
+        private boolean off;
+
+        @Option(
+                names = "--lost-after",
+                paramLabel = "TIME",
+                description = "how long a bookie may be away before its copies are made anew, such as 5min")
+        private @Nullable Duration lostAfter;
+    }
+
+    @Override
+    protected void check() {
+        Duration time = choice.lostAfter;
+        if (time != null && (time.isNegative() || time.compareTo(RepairConfig.LOST_AFTER_MAX) > 0)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--lost-after %s: a bookie counts as lost after %s at most; use --off to copy nothing"
+                            .formatted(Durations.format(time), Durations.format(RepairConfig.LOST_AFTER_MAX)));
+        }
+    }
+
+    @Override
+    protected int run(Connection connection) {
+        RepairSwitch repair = new RepairSwitch(connection.store(), connection.layout());
+        Loop loop = connection.loop();
+        if (choice.lostAfter != null) {
+            repair.change(choice.lostAfter, loop).join();
+            System.err.printf("a bookie counts as lost after %s%n", Durations.format(choice.lostAfter));
+        } else {
+            repair.turn(choice.on, loop).join();
+            System.err.printf("repair is %s%n", choice.on ? "on" : "off");
+        }
+        return ExitCode.OK;
+    }
+}

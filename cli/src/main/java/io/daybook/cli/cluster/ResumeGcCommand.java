@@ -1,0 +1,114 @@
+package io.daybook.cli.cluster;
+
+import io.daybook.base.seam.MetaException;
+import io.daybook.bookie.repair.UnassignedCopies;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ConfirmOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Versioned;
+import java.util.List;
+import java.util.SortedMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook cluster resume-gc}: resumes garbage collection after a metadata restore. */
+@Command(
+        name = "resume-gc",
+        description =
+                "Resumes the garbage collection that bookies stopped after ZooKeeper was restored from a backup. They then delete the ledgers that 'cluster restore-report' lists. Exits with 6 if that would delete the last copy of an entry of an existing ledger.",
+        footer = {"", "Example: daybook cluster resume-gc --dry-run"})
+final class ResumeGcCommand extends ConnectedCommand {
+    @Mixin
+    private final ConfirmOptions confirm = new ConfirmOptions();
+
+    @Option(
+            names = "--accept-data-loss",
+            description = "resume even if unassigned copies are the last ones of their entries")
+    private boolean acceptDataLoss;
+
+    @Override
+    protected int run(Connection connection) {
+        List<Versioned<RestoreReport>> reports = RestoreReportCommand.read(connection);
+        RestoreReportCommand.print(connection, reports, output);
+        if (reports == null) {
+            System.err.println("garbage collection is not stopped; nothing to do");
+            return ExitCode.OK;
+        }
+        reports.forEach(report -> requireComplete(connection, report.value()));
+        verifyUnassigned(connection, reports);
+        long copies =
+                reports.stream().mapToLong(report -> report.value().count()).sum();
+        if (confirm.proceed("resume garbage collection and delete %d ledger copies".formatted(copies))) {
+            resume(connection, reports);
+            System.err.println("garbage collection is resumed");
+        }
+        return ExitCode.OK;
+    }
+
+    /** A bookie that is down cannot finish its report, and must not block the cluster. */
+    private static void requireComplete(Connection connection, RestoreReport report) {
+        if (!report.complete()
+                && connection
+                                .registry()
+                                .find(report.bookie(), connection.loop())
+                                .join()
+                        != null) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "bookie %s is still comparing its ledgers with the metadata; retry when 'daybook cluster restore-report' lists them"
+                            .formatted(report.bookie()));
+        }
+    }
+
+    /** Lists the entries that only unassigned copies have, and fails unless their loss is accepted. */
+    private void verifyUnassigned(Connection connection, List<Versioned<RestoreReport>> reports) {
+        int failed;
+        try (RepairAccess access = connection.repairs()) {
+            UnassignedCopies copies = new UnassignedCopies(access);
+            SortedMap<LedgerId, List<BookieId>> holders = copies.holders(
+                            reports.stream().map(Versioned::value).toList())
+                    .join();
+            failed = OtherCopiesCheck.search(
+                    access,
+                    List.copyOf(holders.keySet()),
+                    ledger -> copies.lastCopies(ledger, holders.getOrDefault(ledger, List.of())),
+                    output);
+        }
+        if (failed == 0) {
+            return;
+        }
+        String problem = "garbage collection may delete the last copies of entries of %d ledgers".formatted(failed);
+        if (!acceptDataLoss) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    problem
+                            + "; start the bookies that do not answer and run 'daybook cluster restore-report --repair', or give the entries up with --accept-data-loss");
+        }
+        System.err.println(problem);
+    }
+
+    private static void resume(Connection connection, List<Versioned<RestoreReport>> reports) {
+        new RestoreReports(connection.store(), connection.layout())
+                .resumeCollection(reports, connection.loop())
+                .recoverWith(MetaException.class, failure -> connection.loop().failed(explain(failure)))
+                .join();
+    }
+
+    private static RuntimeException explain(MetaException failure) {
+        return switch (failure.kind()) {
+            case BAD_VERSION, NO_NODE, NOT_EMPTY ->
+                new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "garbage collection was not resumed, because a bookie has just changed its report; run the command again");
+            default -> failure;
+        };
+    }
+}

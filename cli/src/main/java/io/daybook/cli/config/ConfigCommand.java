@@ -1,0 +1,123 @@
+package io.daybook.cli.config;
+
+import io.daybook.base.config.ConfigSetting;
+import io.daybook.base.config.ConfigTree;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ExitCode;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code daybook config …}: what the settings are, and whether they are right. */
+@Command(
+        name = "config",
+        description = "Settings: what is in force, and what is wrong with it.",
+        subcommands = {ConfigCommand.Show.class, ConfigCommand.Check.class, ConfigCommand.Convert.class})
+public final class ConfigCommand extends CommandGroup {
+
+    /** What both commands take. */
+    abstract static class Base implements Callable<Integer> {
+        @Mixin
+        final ConfigOptions config = new ConfigOptions();
+
+        @Mixin
+        final OutputOptions output = new OutputOptions();
+
+        /** All settings, each read once, so that the tree knows what is wrong with it. */
+        ConfigTree read() {
+            ConfigTree tree = config.tree(Map.of());
+            ConfigFile.settings(tree);
+            return tree;
+        }
+    }
+
+    @Command(
+            name = "show",
+            description =
+                    "Prints every setting of bookies, clients and proxies with its value and where that comes from.",
+            footer = {"", "Example: daybook config show bookie.yaml"})
+    static final class Show extends Base {
+        @Override
+        public Integer call() {
+            ConfigTree tree = read();
+            tree.check();
+            Table table = new Table("key", "value", "from", "default", "bounds");
+            for (ConfigSetting setting : tree.settings()) {
+                String bounds = setting.min() == null && setting.max() == null
+                        ? ""
+                        : Objects.requireNonNullElse(setting.min(), "any") + " to "
+                                + Objects.requireNonNullElse(setting.max(), "any");
+                table.row(
+                        setting.path(),
+                        Objects.requireNonNullElse(setting.value(), ""),
+                        setting.origin(),
+                        Objects.requireNonNullElse(setting.byDefault(), "none"),
+                        bounds);
+            }
+            table.print(System.out, output.json());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "check",
+            description = "Says everything that is wrong with settings; exits 7 if anything is.",
+            footer = {"", "Example: daybook config check bookie.yaml"})
+    static final class Check extends Base {
+        @Override
+        public Integer call() {
+            ConfigTree tree = read();
+            List<String> problems = tree.problems();
+            if (output.json()) {
+                Map<String, Object> result = new LinkedHashMap<>();
+                result.put("problems", problems);
+                System.out.println(JsonOutput.line(result));
+            } else if (problems.isEmpty()) {
+                System.out.println("no problems");
+            } else {
+                problems.forEach(System.out::println);
+            }
+            return problems.isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS;
+        }
+    }
+
+    @Command(
+            name = "convert",
+            description =
+                    "Prints a configuration file of BookKeeper as YAML; what it sets without effect is told on standard error.",
+            footer = {"", "Example: daybook config convert bk_server.conf >bookie.yaml"})
+    static final class Convert extends Base {
+        @Override
+        public Integer call() throws IOException {
+            ConfigFile opened = config.open(Map.of());
+            ConfigTree tree = opened.tree();
+            ConfigFile.settings(tree);
+            tree.check();
+            opened.notes().forEach(System.err::println);
+            if (opened.stock()) {
+                System.err.println(
+                        "bookie.bind and bookie.advertised are those of this machine; change them in a copy for another one");
+            }
+            List<ConfigSetting> given = tree.settings().stream()
+                    .filter(setting ->
+                            setting.value() != null && !setting.origin().equals("default"))
+                    .toList();
+            if (output.json()) {
+                Map<String, Object> settings = new LinkedHashMap<>();
+                given.forEach(setting -> settings.put(setting.path(), Objects.requireNonNull(setting.value())));
+                System.out.println(JsonOutput.line(settings));
+            } else {
+                System.out.print(YamlFile.write(given));
+            }
+            return ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,236 @@
+package io.daybook.cli.connection;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.SecureEntropy;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.cli.config.ClientOptions;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.Cluster;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.access.AccessStore;
+import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.namespace.metadata.ClusterBinding;
+import io.daybook.namespace.retention.Janitor;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.writer.WriterConfig;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** One command's connection to a cluster, with its failures in the user's words; the ledger client is opened when first asked for. One thread. */
+public final class Connection implements AutoCloseable {
+    private final Cluster cluster;
+    private final int windowEntries;
+    private final WriterConfig streams;
+
+    private @Nullable LedgerClient ledgers;
+
+    private Connection(Cluster cluster, ClientConfig config, WriterConfig streams) {
+        this.cluster = cluster;
+        this.windowEntries = config.windowEntries();
+        this.streams = streams;
+    }
+
+    /** Connects to the cluster the user means; fails with exit code 5 and the address when nothing answers there. */
+    public static Connection open(MetadataOption metadata, ClientOptions options) {
+        ClientOptions.Settings settings = options.read();
+        return open(metadata.choose(settings.cluster()), settings.client(), settings.streams());
+    }
+
+    public static Connection open(String uri, ClientConfig config) {
+        return open(uri, config, WriterConfig.DEFAULT);
+    }
+
+    public static Connection open(String uri, ClientConfig config, WriterConfig streams) {
+        MetadataUri parsed = parse(uri);
+        ClientConfig secured = secured(parsed, config);
+        try {
+            return new Connection(Cluster.open(parsed, secured).join(), secured, streams);
+        } catch (CompletionException e) {
+            if (Futures.cause(e) instanceof MetaException refused && refused.kind() == MetaException.Kind.REFUSED) {
+                throw refused;
+            }
+            throw unreachable(parsed, e);
+        }
+    }
+
+    /** Starts a proxy, which has its own connection, and reports failures as {@link #open} does. */
+    public static ProxyProcess startProxy(
+            String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
+        MetadataUri parsed = parse(uri);
+        try {
+            return ProxyProcess.start(new ProxyProcess.Config(parsed, secured(parsed, client), namespace, proxy));
+        } catch (CompletionException e) {
+            boolean silent =
+                    Futures.cause(e) instanceof MetaException meta && meta.kind() == MetaException.Kind.UNAVAILABLE;
+            throw silent ? unreachable(parsed, e) : e;
+        }
+    }
+
+    private static MetadataUri parse(String uri) {
+        try {
+            return MetadataUri.parse(uri);
+        } catch (IllegalArgumentException malformed) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(malformed.getMessage()), malformed);
+        }
+    }
+
+    private static ClientConfig secured(MetadataUri uri, ClientConfig config) {
+        return config.tls().on() ? config : config.withTls(DevDiscovery.tls(uri.toString()));
+    }
+
+    private static CommandFailure unreachable(MetadataUri uri, Throwable cause) {
+        return new CommandFailure(
+                ExitCode.UNAVAILABLE,
+                "no cluster answers at %s; start one with 'daybook dev', or name another with --metadata"
+                        .formatted(uri),
+                cause);
+    }
+
+    /** Makes the first metadata of the cluster at {@code uri} if it has none. */
+    public static void init(String uri) {
+        try (Connection connection = open(uri, ClientConfig.DEFAULT)) {
+            connection.init();
+        }
+    }
+
+    public MetaStore store() {
+        return cluster.store();
+    }
+
+    public Loop loop() {
+        return cluster.loops().of(0);
+    }
+
+    /** Makes the cluster's first metadata if it has none. */
+    public ClusterLayout init() {
+        return ClusterLayout.openOrInit(cluster.store(), cluster.uri(), new SecureEntropy(), loop())
+                .join();
+    }
+
+    /** Shuts everybody out of the metadata of the cluster, and of streams below {@code streamRoot}, who does not log in as this connection does. */
+    public void protect(String streamRoot) {
+        protectAll(streamRoot);
+        if (registry().all(loop()).join().isEmpty()) {
+            return;
+        }
+        System.err.println("waiting until every process has heard of it");
+        CompletableFuture.runAsync(
+                        () -> protectAll(streamRoot), // what they have made since
+                        CompletableFuture.delayedExecutor(MetaStore.PROTECTION_HEARD.toMillis(), TimeUnit.MILLISECONDS))
+                .join();
+    }
+
+    private void protectAll(String streamRoot) {
+        String ledgers = cluster.uri().root();
+        for (String root : List.of(ledgers, ledgers + "-daybook", streamRoot)) {
+            cluster.store().protect(root, loop()).join();
+        }
+    }
+
+    /** The bookies of the cluster as registered now. */
+    public BookieRegistry registry() {
+        return new BookieRegistry(cluster.store(), layout());
+    }
+
+    /** Where the cluster's metadata is. */
+    public ClusterLayout layout() {
+        return ClusterLayout.open(cluster.store(), cluster.uri(), loop()).join();
+    }
+
+    /** Returns the local clock, checked once against the cluster. If that fails, warns and returns it unchecked. */
+    public CheckedClock checkedClock() {
+        ClusterLayout layout = layout();
+        return ClusterClock.checkOnce(store(), layout, loop())
+                .recover(MetaException.class, failure -> {
+                    System.err.println("warning: cannot check the clock of this machine: " + failure.getMessage());
+                    return ClusterClock.create(
+                            store(), layout.ownRoot(), "once", loop().clock(), loop(), new Metrics());
+                })
+                .join();
+    }
+
+    /** What an audit needs; the caller closes it before this connection. */
+    public RepairAccess repairs() {
+        return cluster.openRepairs().join();
+    }
+
+    /** How many entries a ledger's writer takes at a time. */
+    public int windowEntries() {
+        return windowEntries;
+    }
+
+    public LedgerClient ledgers() {
+        LedgerClient client = ledgers;
+        if (client == null) {
+            client = cluster.openLedgers().join();
+            ledgers = client;
+        }
+        return client;
+    }
+
+    /** A namespace below {@code root}; the caller closes it before this connection. */
+    public Namespace namespace(String root, String name) {
+        return Namespaces.open(config(root, name), cluster, ledgers()).join();
+    }
+
+    /** Who may do what with the streams of a namespace. */
+    public AccessStore access(String root, String name) {
+        return new AccessStore(cluster.store(), binding(root, name).resolve().join(), loop());
+    }
+
+    /** Decides where this cluster's namespace of that name is stored. */
+    public ClusterBinding binding(String root, String name) {
+        return new ClusterBinding(cluster.store(), layout(), ledgers(), root, name, loop());
+    }
+
+    /** Looks after the streams of a namespace until it is closed, which the caller does before this connection. */
+    public Janitor janitor(String root, String name) {
+        return Namespaces.lookAfter(config(root, name), cluster, ledgers()).join();
+    }
+
+    private NamespaceConfig config(String root, String name) {
+        return NamespaceConfig.DEFAULT
+                .withStreamRoot(root)
+                .withNamespace(name)
+                .withAddress("process " + ProcessHandle.current().pid())
+                .withWriter(streams);
+    }
+
+    /** The result, or null if its ledger does not exist any more. */
+    public static <T> @Nullable T unlessGone(CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            if (Futures.cause(e) instanceof LedgerException.NoSuchLedger) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() {
+        if (ledgers != null) {
+            ledgers.close();
+        }
+        cluster.close();
+    }
+}

@@ -1,0 +1,162 @@
+package io.daybook.cli.connection;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import io.daybook.base.error.FileReason;
+import io.daybook.base.tls.TlsSettings;
+import io.daybook.bookie.disk.Directories;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.tls.DevCertificates;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a running {@code dev} cluster is found: its data folder holds {@code endpoints.json}, and a note in the user's run-time
+ * directory holds the folder.
+ */
+public final class DevDiscovery {
+
+    /**
+     * What {@code endpoints.json} says.
+     *
+     * @param certificates folder of the cluster's certificates; null: it has no TLS
+     */
+    public record Endpoints(
+            String metadata, long pid, @Nullable Path certificates) {}
+
+    private DevDiscovery() {}
+
+    /** The file that names the folder of the running cluster. */
+    public static Path file() {
+        return folder().resolve("dev");
+    }
+
+    private static Path folder() {
+        String runtime = Objects.requireNonNullElse(System.getenv("XDG_RUNTIME_DIR"), "");
+        if (runtime.startsWith("/")) {
+            return Path.of(runtime, "daybook");
+        }
+        // Java says "?" for a user without an account, as containers have them: the current folder is not meant
+        String home = System.getProperty("user.home");
+        return Path.of(
+                home.startsWith("/") ? home : Objects.requireNonNullElse(System.getenv("HOME"), "/"), ".daybook");
+    }
+
+    /** Writes {@code endpoints.json} into {@code data} and the note that points there. */
+    public static void write(
+            Path data,
+            String metadata,
+            String http,
+            String proxyAdmin,
+            List<String> bookies,
+            List<String> admins,
+            @Nullable Path certificates)
+            throws IOException {
+        Map<String, Object> endpoints = new LinkedHashMap<>();
+        endpoints.put("metadata", metadata);
+        endpoints.put("http", http);
+        endpoints.put("proxyAdmin", proxyAdmin);
+        endpoints.put("bookies", bookies);
+        endpoints.put("admin", admins);
+        endpoints.put("pid", ProcessHandle.current().pid());
+        if (certificates != null) {
+            endpoints.put("certificates", certificates.toAbsolutePath().toString());
+        }
+        replace(data.resolve("endpoints.json"), JsonOutput.line(endpoints) + "\n");
+        Path note = file();
+        if (!Files.isDirectory(folder())) {
+            Directories.make(
+                    folder(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        }
+        replace(note, data.toAbsolutePath() + "\n");
+    }
+
+    /** Removes what {@link #write} wrote, unless another cluster has replaced it. */
+    public static void remove(Path data) throws IOException {
+        Path note = file();
+        if (Files.exists(note)
+                && Files.readString(note, StandardCharsets.UTF_8)
+                        .strip()
+                        .equals(data.toAbsolutePath().toString())) {
+            Files.delete(note);
+        }
+        Files.deleteIfExists(data.resolve("endpoints.json"));
+    }
+
+    /** The endpoints of the {@code dev} cluster that runs now, or null if none does. */
+    public static @Nullable Endpoints running() {
+        try {
+            Path note = file();
+            if (!Files.exists(note)) {
+                return null;
+            }
+            Path endpoints = Path.of(
+                            Files.readString(note, StandardCharsets.UTF_8).strip())
+                    .resolve("endpoints.json");
+            if (!Files.exists(endpoints)) {
+                return null;
+            }
+            Endpoints found = parse(endpoints);
+            return ProcessHandle.of(found.pid()).isPresent() ? found : null;
+        } catch (InvalidPathException e) {
+            throw unreadable("it names no folder", e);
+        } catch (IOException e) {
+            throw unreadable(
+                    e instanceof JsonProcessingException ? "what it points to is not JSON" : FileReason.of(e), e);
+        }
+    }
+
+    /** How a command speaks to the cluster at {@code metadata}: as its administrator, if it is the running {@code dev} cluster and that has TLS. */
+    static TlsSettings tls(String metadata) {
+        Endpoints dev = running();
+        return dev == null || dev.certificates() == null || !dev.metadata().equals(metadata)
+                ? TlsSettings.OFF
+                : DevCertificates.ofCommands(dev.certificates());
+    }
+
+    private static CommandFailure unreadable(String why, Exception cause) {
+        return new CommandFailure(
+                ExitCode.FAILED,
+                "cannot read the note of the dev cluster at %s (%s); name the cluster with --metadata"
+                        .formatted(file(), why),
+                cause);
+    }
+
+    private static Endpoints parse(Path file) throws IOException {
+        String metadata = "";
+        long pid = -1;
+        Path certificates = null;
+        try (JsonParser json = new JsonFactory().createParser(file.toFile())) {
+            while (json.nextToken() != null) {
+                if (json.currentToken() == JsonToken.VALUE_STRING && "metadata".equals(json.currentName())) {
+                    metadata = json.getText();
+                } else if (json.currentToken() == JsonToken.VALUE_STRING && "certificates".equals(json.currentName())) {
+                    certificates = Path.of(json.getText());
+                } else if (json.currentToken() == JsonToken.VALUE_NUMBER_INT && "pid".equals(json.currentName())) {
+                    pid = json.getLongValue();
+                }
+            }
+        }
+        return new Endpoints(metadata, pid, certificates);
+    }
+
+    private static void replace(Path file, String text) throws IOException {
+        Path next = file.resolveSibling(file.getFileName() + ".new");
+        Files.writeString(next, text, StandardCharsets.UTF_8);
+        Files.move(next, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+    }
+}

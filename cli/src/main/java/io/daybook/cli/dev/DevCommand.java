@@ -1,0 +1,261 @@
+package io.daybook.cli.dev;
+
+import io.daybook.admin.bookie.BookieAdmin;
+import io.daybook.base.config.ConfigTree;
+import io.daybook.base.error.FileReason;
+import io.daybook.base.seam.HostPort;
+import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.bookie.embedded.LastAddress;
+import io.daybook.bookie.server.AdminConfig;
+import io.daybook.bookie.server.BookieConfig;
+import io.daybook.cli.config.ClientOptions;
+import io.daybook.cli.config.ConfigOptions;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.DevDiscovery;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.FileTrees;
+import io.daybook.cli.support.Ports;
+import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.cli.tls.DevCertificates;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook dev}: a local cluster in one process. */
+@Command(
+        name = "dev",
+        description =
+                "Runs ZooKeeper, bookies and a proxy in one process until it is interrupted; other commands find it by themselves.",
+        footer = {"", "Example: daybook dev --data data --bookies 4"})
+public final class DevCommand implements Callable<Integer> {
+    /** Short, so that commands that write directly do not wait long for a stream that the proxy owns. */
+    private static final String IDLE_RELEASE = "1s";
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "where everything is kept (default: a folder that is deleted at the end)")
+    private @Nullable Path data;
+
+    @Option(
+            names = "--bookies",
+            paramLabel = "N",
+            defaultValue = "3",
+            description = "how many bookies, 1 to 16 (default ${DEFAULT-VALUE})")
+    private int bookies;
+
+    @Option(
+            names = "--zookeeper-port",
+            paramLabel = "P",
+            defaultValue = "0",
+            description = "port of ZooKeeper, 0 for any free one (default)")
+    private int zooKeeperPort;
+
+    @Option(
+            names = "--bookie-port",
+            paramLabel = "P0",
+            defaultValue = "0",
+            description = "bookie k = 0, 1, … listens on P0 + k; 0 for any free ports (default)")
+    private int bookiePort;
+
+    @Option(
+            names = "--http-port",
+            paramLabel = "P",
+            defaultValue = "0",
+            description = "port of the proxy, 0 for any free one (default)")
+    private int httpPort;
+
+    @Option(
+            names = "--tls",
+            description = "encrypts everything between bookies and clients, with certificates made on the spot")
+    private boolean tls;
+
+    @Option(
+            names = "--set",
+            paramLabel = "KEY=VALUE",
+            description =
+                    "a setting of the bookies (memory=256MiB), of the proxy (proxy.cors.origins=http://localhost:5173) or of its client (client.stream.read-grace=1s); may be repeated")
+    private Map<String, String> settings = new LinkedHashMap<>();
+
+    @Mixin
+    private final OutputOptions output = new OutputOptions();
+
+    @Override
+    public Integer call() throws Exception {
+        if (bookies < 1 || bookies > 16) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--bookies is %d; one process runs 1 to 16 bookies".formatted(bookies));
+        }
+        Ports.check("--zookeeper-port", zooKeeperPort);
+        Ports.check("--http-port", httpPort);
+        if (httpPort != 0 && settings.containsKey("proxy.port")) {
+            throw new CommandFailure(ExitCode.USAGE, "--http-port and --set proxy.port are the same setting; keep one");
+        }
+        Ports.check("--bookie-port", bookiePort == 0 ? 0 : bookiePort + bookies - 1);
+        ClientOptions.Settings upkeep = ClientOptions.of(ofClients(true));
+        boolean temporary = data == null;
+        Path folder = data == null ? Files.createTempDirectory("daybook-dev-") : data.toAbsolutePath();
+        try (ShutdownSignal running = new ShutdownSignal()) {
+            try {
+                run(running, folder, upkeep);
+            } finally {
+                if (temporary) {
+                    FileTrees.delete(folder);
+                }
+            }
+        }
+        return ExitCode.OK;
+    }
+
+    private void run(ShutdownSignal running, Path folder, ClientOptions.Settings upkeep) throws Exception {
+        DevCertificates certificates = tls ? DevCertificates.in(folder.resolve("certificates")) : null;
+        EmbeddedBookies.Options options = EmbeddedBookies.Options.of(bookies)
+                .in(folder)
+                .ports(zooKeeperPort, bookiePort)
+                .tuned(chosen -> tune(chosen, certificates));
+        ClientConfig client = certificates == null
+                ? upkeep.client()
+                : upkeep.client().withTls(DevCertificates.ofCommands(certificates.folder()));
+        LastAddress last = new LastAddress(folder.resolve("proxy-endpoint"));
+        ProxyConfig proxyConfig = proxyConfig(folder, httpPort != 0 ? httpPort : last.freePort());
+        try (Admins admins = new Admins();
+                EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
+                ProxyProcess proxy = Connection.startProxy(
+                        cluster.uri().toString(),
+                        client,
+                        NamespaceConfig.DEFAULT.withWriter(upkeep.streams()),
+                        proxyConfig)) {
+            admins.serve(cluster);
+            last.note(proxy.address());
+            List<String> addresses =
+                    cluster.addresses().stream().map(HostPort::toString).toList();
+            String uri = cluster.uri().toString();
+            String http = proxy.address().toString();
+            String proxyAdmin = proxy.adminAddress().toString();
+            boolean noted = note(folder, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
+            output.ready(uri, http, addresses);
+            System.err.println("the console is at http://%s/".formatted(proxyAdmin));
+            try {
+                running.await(cluster.ended());
+            } finally {
+                if (noted) {
+                    DevDiscovery.remove(folder);
+                }
+            }
+        }
+    }
+
+    /** Returns the proxy's configuration: the {@code proxy.*} settings of the command line over this command's defaults. */
+    private ProxyConfig proxyConfig(Path folder, int port) {
+        Map<String, String> flags = new LinkedHashMap<>();
+        flags.put("proxy.port", Integer.toString(port));
+        flags.put("proxy.idle-release", IDLE_RELEASE);
+        flags.put("proxy.admin.folder", folder.toString());
+        settings.forEach((key, value) -> {
+            if (key.startsWith("proxy.")) {
+                flags.put(key, value);
+            }
+        });
+        ConfigTree tree = ConfigTree.of("--set", flags);
+        ProxyConfig config = ProxyConfig.from(tree.section("proxy"));
+        tree.check();
+        return config;
+    }
+
+    /** The admin servers of the bookies, in their order. */
+    private static final class Admins implements AutoCloseable {
+        private final List<BookieAdmin> all = new ArrayList<>();
+
+        /** With a port of its own for each bookie: from the configured one on, or any. */
+        BookieConfig listen(BookieConfig bookie) {
+            if (!bookie.admin().on()) {
+                return bookie;
+            }
+            int first = bookie.admin().bind().port();
+            AdminConfig own = bookie.admin().listening(first == 0 ? 0 : first + all.size());
+            BookieAdmin admin = BookieAdmin.listen(bookie.withAdmin(own));
+            all.add(admin);
+            return admin.published();
+        }
+
+        void serve(EmbeddedBookies cluster) {
+            for (int k = 0; k < all.size(); k++) {
+                all.get(k).serve(cluster.bookie(k));
+            }
+        }
+
+        List<String> addresses() {
+            return all.stream().map(admin -> admin.address().toString()).toList();
+        }
+
+        @Override
+        public void close() {
+            all.forEach(BookieAdmin::close);
+        }
+    }
+
+    /** Without the note the cluster can be used all the same: its URI has to be named then. */
+    private static boolean note(
+            Path folder,
+            String uri,
+            String http,
+            String proxyAdmin,
+            List<String> addresses,
+            List<String> admins,
+            @Nullable DevCertificates certificates) {
+        try {
+            DevDiscovery.write(
+                    folder,
+                    uri,
+                    http,
+                    proxyAdmin,
+                    addresses,
+                    admins,
+                    certificates == null ? null : certificates.folder());
+            return true;
+        } catch (IOException e) {
+            System.err.println(
+                    "cannot note this cluster for other commands at %s (%s); give them --metadata %s or set XDG_RUNTIME_DIR to a folder of yours"
+                            .formatted(DevDiscovery.file(), FileReason.of(e), uri));
+            return false;
+        }
+    }
+
+    /** What was set on the command line over what the embedded cluster chose. */
+    private BookieConfig tune(BookieConfig chosen, @Nullable DevCertificates certificates) {
+        Map<String, String> flags = new LinkedHashMap<>();
+        flags.put("bookie.port", Integer.toString(chosen.bind().port()));
+        flags.put("bookie.journal.directory", chosen.journal().directory().toString());
+        flags.put(
+                "bookie.storage.directories",
+                chosen.storage().directories().get(0).toString());
+        flags.put("metadata.uri", chosen.metadata().toString());
+        flags.put("memory", chosen.memory().toString());
+        if (certificates != null) {
+            flags.putAll(certificates.ofBookie(chosen.layout()));
+        }
+        flags.putAll(ofClients(false));
+        return new ConfigOptions().bookie(flags);
+    }
+
+    private Map<String, String> ofClients(boolean wanted) {
+        Map<String, String> some = new LinkedHashMap<>(settings);
+        some.keySet().removeIf(key -> ConfigOptions.isOfClients(key) != wanted);
+        return some;
+    }
+}

@@ -1,0 +1,76 @@
+package io.daybook.cli.dev;
+
+import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.tutorials.copy.ExactlyOnceCopy;
+import io.daybook.tutorials.first.FirstStream;
+import io.daybook.tutorials.keyvalue.SurviveKill;
+import io.daybook.tutorials.leader.FencedLeaders;
+import io.daybook.tutorials.retention.LetGo;
+import io.daybook.tutorials.snapshot.Snapshots;
+import io.daybook.tutorials.tail.TailFromElsewhere;
+import io.daybook.tutorials.time.TimeTravel;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook tutorial N}: runs a lesson of {@code io.daybook.tutorials}. */
+@Command(
+        name = "tutorial",
+        description =
+                "Runs a lesson against a cluster of its own; without a number, lists them. Their source is in tutorials/.",
+        footer = {"", "Example: daybook tutorial 1"})
+public final class TutorialCommand implements Callable<Integer> {
+
+    /** What a lesson's {@code main} does. */
+    private interface Program {
+        void run(String cluster) throws Exception;
+    }
+
+    private record Lesson(String title, Program program) {}
+
+    private static final List<Lesson> LESSONS = List.of(
+            new Lesson("a first stream", FirstStream::main),
+            new Lesson("tail from another process", TailFromElsewhere::main),
+            new Lesson("a write-ahead log that survives kill -9", SurviveKill::main),
+            new Lesson("a replicated state machine whose old leaders are fenced", FencedLeaders::main),
+            new Lesson("an exactly-once copy", ExactlyOnceCopy::main),
+            new Lesson("truncation and retention", LetGo::main),
+            new Lesson("time travel", TimeTravel::main),
+            new Lesson("snapshots of a state machine", Snapshots::main));
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = "N", description = "which lesson")
+    private @Nullable Integer number;
+
+    @Override
+    public Integer call() throws Exception {
+        Integer chosen = number;
+        if (chosen == null) {
+            for (int i = 1; i <= LESSONS.size(); i++) {
+                System.out.println(i + "  " + LESSONS.get(i - 1).title());
+            }
+            return ExitCode.OK;
+        }
+        if (chosen < 1 || chosen > LESSONS.size()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "there is no lesson %d; choose 1 to %d".formatted(chosen, LESSONS.size()));
+        }
+        // the cluster's files are deleted before the process ends; until then a lesson, which takes seconds, goes on
+        try (ShutdownSignal ending = new ShutdownSignal();
+                EmbeddedBookies cluster = EmbeddedBookies.start(3)) {
+            try {
+                LESSONS.get(chosen - 1).program().run(cluster.uri().toString());
+            } catch (Exception failure) {
+                if (ending.told()) { // and so its second process was, whatever came of that
+                    throw CommandFailure.quiet(ExitCode.INTERRUPTED, String.valueOf(failure.getMessage()));
+                }
+                throw failure;
+            }
+        }
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,188 @@
+package io.daybook.cli.input;
+
+import io.daybook.base.error.DaybookException;
+import io.daybook.base.error.FileReason;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Threads;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.FailureCodes;
+import io.daybook.ledger.LedgerException;
+import io.daybook.stream.StreamException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of {@code stream append} or {@code ledger append}. It stops the input when an append fails or the process
+ * receives a signal, and counts the outcomes, so that a failure can say what was stored and where to resume.
+ *
+ * <p>Thread safety: one thread reads and appends. Outcomes, {@link #fail} and {@link #interrupt} come from any thread.
+ */
+public final class ImportJob implements AutoCloseable {
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 60;
+
+    private final StoppableInput input;
+    private final InFlightAppends inFlight;
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+
+    /** The line after the last one that was appended. */
+    private long nextLine = 1;
+
+    // Guarded by this.
+    private long stored;
+    private long uncertain;
+    private boolean acknowledgedLost;
+    private boolean streamDeleted;
+    private long lastStoredLine;
+    private long firstFailedLine = Long.MAX_VALUE;
+    private @Nullable Throwable firstFailure;
+
+    public ImportJob(InputStream source, InFlightAppends inFlight) {
+        this.input = new StoppableInput(source);
+        this.inFlight = inFlight;
+    }
+
+    /** The input, whose reads throw once this import has failed or was interrupted. */
+    public InputStream input() {
+        return input;
+    }
+
+    /** Interrupts this import on SIGTERM or SIGINT, and delays the exit of the process until it is closed. */
+    public void interruptOnExit() {
+        Threads.onExit(() -> {
+            interrupt();
+            if (!closed.completeOnTimeout(false, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .join()) {
+                System.err.printf(
+                        "daybook: the writer did not close within %d s; at least %d appends were acknowledged%n",
+                        SHUTDOWN_TIMEOUT_SECONDS, stored());
+            }
+        });
+    }
+
+    /** Stops reading. The complete lines that were already read are still appended. */
+    void interrupt() {
+        input.stop(new CommandFailure(ExitCode.INTERRUPTED, "interrupted"));
+    }
+
+    /** Stops reading because the writer has failed. */
+    public void fail(Throwable failure) {
+        noteLoss(failure);
+        input.stop(new CompletionException(Futures.cause(failure)));
+    }
+
+    /** Notes whether a failure of the writer says that acknowledged records are lost. */
+    public synchronized void noteLoss(@Nullable Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            acknowledgedLost |= cause instanceof StreamException.DataLost;
+            streamDeleted |= cause instanceof StreamException.Deleted;
+        }
+    }
+
+    /** Waits for space, then starts the append of input line {@code line}. Throws if an earlier append has failed. */
+    public void append(long line, int bytes, Supplier<CompletableFuture<?>> start) throws InterruptedException {
+        inFlight.awaitRoom(bytes);
+        inFlight.add(bytes, start.get().whenComplete((result, failure) -> onOutcome(line, failure)));
+        nextLine = line + 1;
+    }
+
+    private synchronized void onOutcome(long line, @Nullable Throwable failure) {
+        if (failure == null) {
+            stored++;
+            lastStoredLine = Math.max(lastStoredLine, line);
+            return;
+        }
+        if (!wasRejected(Futures.cause(failure))) {
+            uncertain++;
+        }
+        if (line < firstFailedLine) {
+            firstFailedLine = line;
+            firstFailure = failure;
+        }
+        fail(failure);
+    }
+
+    private static boolean wasRejected(Throwable failure) {
+        return (failure instanceof StreamException stream && stream.outcome() == StreamException.Outcome.NOT_APPLIED)
+                || (failure instanceof LedgerException ledger
+                        && ledger.outcome() == LedgerException.Outcome.NOT_APPLIED);
+    }
+
+    /** Waits until all appends have completed, and throws the first failure. */
+    public void finish() throws InterruptedException {
+        inFlight.drain();
+    }
+
+    /** Waits until all appends have completed, successfully or not. */
+    public void awaitOutcomes() throws InterruptedException {
+        inFlight.awaitAll();
+    }
+
+    /** How many appends have been acknowledged. */
+    public synchronized long stored() {
+        return stored;
+    }
+
+    /** Says what was stored, for example "stored 50 records in stream orders". */
+    public synchronized String describeStored(String unit, String destination) {
+        if (acknowledgedLost) {
+            return "%d %s were acknowledged, but %s has lost %s".formatted(stored, unit, destination, unit);
+        }
+        String text = "stored %d %s in %s".formatted(stored, unit, destination);
+        return uncertain == 0 ? text : "%s, and %d more may have been stored".formatted(text, uncertain);
+    }
+
+    /** Says at which line of the input to resume. */
+    public synchronized String describeResume() {
+        if (streamDeleted) {
+            return "they are gone with the stream, so an import into a new stream starts at line 1";
+        }
+        if (acknowledgedLost) {
+            return "read the stream to find the last record that remains, and resume after its line";
+        }
+        long line = Math.min(firstFailedLine, nextLine);
+        if (lastStoredLine > line) {
+            return "line %d was not stored, but later lines up to line %d were".formatted(line, lastStoredLine);
+        }
+        return uncertain == 0
+                ? "resume at line %d".formatted(line)
+                : "check which of them were, then resume at line %d or later".formatted(line);
+    }
+
+    /**
+     * Returns the exception that ends the command. A failed append takes precedence over {@code thrown}, because it
+     * concerns an earlier line.
+     *
+     * @param summary is added to the message
+     */
+    public synchronized RuntimeException failure(Exception thrown, String summary) {
+        Throwable cause = Futures.cause(firstFailure != null ? firstFailure : thrown);
+        if (cause instanceof CommandFailure failure && failure.exitCode() == ExitCode.INTERRUPTED) {
+            // The process exits as soon as this import is closed, so the message cannot wait for the usual report.
+            System.err.printf("daybook: interrupted; %s%n", summary);
+            return CommandFailure.quiet(ExitCode.INTERRUPTED, "interrupted");
+        }
+        if (cause instanceof CommandFailure failure) {
+            return new CommandFailure(failure.exitCode(), failure.getMessage() + "; " + summary, cause);
+        }
+        if (cause instanceof DaybookException known) {
+            return new CommandFailure(FailureCodes.exitCode(known), known.getMessage() + "; " + summary, cause);
+        }
+        if (cause instanceof IOException io) {
+            return new CommandFailure(ExitCode.FAILED, FileReason.of(io) + "; " + summary, cause);
+        }
+        return new IllegalStateException("the import failed unexpectedly; " + summary, cause);
+    }
+
+    /** Lets the process exit. Call it after the writer is closed and the result is printed. */
+    @Override
+    public void close() {
+        input.close();
+        closed.complete(true);
+    }
+}

@@ -1,0 +1,472 @@
+package io.daybook.cli.ledger;
+
+import io.daybook.admin.cluster.LedgerFields;
+import io.daybook.base.time.SystemClock;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.input.ImportJob;
+import io.daybook.cli.input.InFlightAppends;
+import io.daybook.cli.input.LineReader;
+import io.daybook.cli.output.BufferedOutput;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ConfirmOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.DigestType;
+import io.daybook.ledger.Fragment;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerEntries;
+import io.daybook.ledger.LedgerEntry;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.LedgerOptions;
+import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.Password;
+import io.daybook.ledger.RepairHint;
+import io.daybook.ledger.Replication;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook ledger …}: ledgers below the streams, one entry per line of text. */
+@Command(
+        name = "ledger",
+        description = "Ledgers: append-only sequences of entries, written once.",
+        subcommands = {
+            LedgerCommand.Create.class,
+            LedgerCommand.Append.class,
+            LedgerCommand.Read.class,
+            LedgerCommand.Info.class,
+            LedgerCommand.ListAll.class,
+            LedgerCommand.Recover.class,
+            LedgerCommand.Trace.class,
+            LedgerCommand.Delete.class
+        })
+public final class LedgerCommand extends CommandGroup {
+
+    /** What every ledger command takes. */
+    abstract static class Base extends ConnectedCommand {
+        @Option(
+                names = "--password-file",
+                paramLabel = "FILE",
+                description = "file that holds the ledger's password, all its bytes")
+        private @Nullable Path passwordFile;
+
+        Password password() {
+            if (passwordFile == null) {
+                return Password.EMPTY;
+            }
+            try {
+                return Password.of(Files.readAllBytes(passwordFile));
+            } catch (IOException e) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "cannot read the password file %s; check the path and its permissions".formatted(passwordFile),
+                        e);
+            }
+        }
+
+        OpenOptions open() {
+            return OpenOptions.DEFAULT.withPassword(password());
+        }
+    }
+
+    /** What commands that make a ledger take. */
+    abstract static class Maker extends Base {
+        @Option(
+                names = "--replication",
+                paramLabel = "E/Qw/Qa",
+                defaultValue = "3/3/2",
+                description = "bookies, copies, acknowledgements (default ${DEFAULT-VALUE})")
+        private Replication replication = Replication.DEFAULT;
+
+        @Option(
+                names = "--digest",
+                paramLabel = "TYPE",
+                defaultValue = "CRC32C",
+                description = "CRC32C (default), CRC32, HMAC or DUMMY")
+        private DigestType digest = DigestType.CRC32C;
+
+        LedgerWriter create(Connection connection) {
+            return connection
+                    .ledgers()
+                    .create(LedgerOptions.DEFAULT
+                            .withReplication(replication)
+                            .withDigestType(digest)
+                            .withPassword(password()))
+                    .join();
+        }
+
+        void printId(LedgerWriter writer, @Nullable LedgerMetadata closed) {
+            if (output.json()) {
+                Map<String, Object> result = new LinkedHashMap<>();
+                result.put("ledger", writer.ledger().value());
+                result.put("state", closed == null ? "OPEN" : "CLOSED");
+                result.put("lastEntry", closed == null ? writer.lastAddConfirmed() : closed.lastEntry());
+                System.out.println(JsonOutput.line(result));
+            } else {
+                System.out.println(writer.ledger());
+            }
+        }
+    }
+
+    @Command(
+            name = "create",
+            description = "Makes an empty, closed ledger and prints its id.",
+            footer = {"", "Example: daybook ledger create --replication 3/3/2"})
+    static final class Create extends Maker {
+        @Override
+        protected int run(Connection connection) {
+            LedgerWriter writer = create(connection);
+            printId(writer, writer.close().join());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "append",
+            description = {
+                "Creates a ledger, appends each line of standard input as one entry, closes the ledger and prints its id.",
+                "On a failure, SIGTERM or Ctrl-C, it says how many entries it stored and where to resume."
+            },
+            footer = {"", "Example: seq 1 1000 | daybook ledger append"})
+    static final class Append extends Maker {
+        @Option(names = "--no-close", description = "leave the ledger open, as a writer that vanished would")
+        private boolean noClose;
+
+        @Override
+        protected int run(Connection connection) throws Exception {
+            // The writer refuses appends beyond its window.
+            try (ImportJob job = new ImportJob(System.in, new InFlightAppends(connection.windowEntries()))) {
+                LineReader lines =
+                        new LineReader(job.input(), connection.ledgers().payloadBytesMax());
+                byte[] first = lines.next(); // unreadable input leaves no ledger behind
+                LedgerWriter writer = create(connection);
+                job.interruptOnExit();
+                writer.ended().thenAccept(failure -> {
+                    if (failure != null) {
+                        job.fail(failure);
+                    }
+                });
+                try {
+                    append(job, writer, first, lines);
+                    printId(writer, noClose ? null : writer.close().join());
+                } catch (IOException | RuntimeException failure) {
+                    job.awaitOutcomes();
+                    throw job.failure(failure, closeAndSummarize(job, writer));
+                }
+                lines.printRemark();
+                return ExitCode.OK;
+            }
+        }
+
+        private static void append(ImportJob job, LedgerWriter writer, byte @Nullable [] first, LineReader lines)
+                throws IOException, InterruptedException {
+            try (Progress progress = new Progress("appending", "entries", -1, SystemClock.INSTANCE)) {
+                for (byte[] next = first; next != null; next = lines.next()) {
+                    byte[] line = next;
+                    job.append(lines.lineNumber(), line.length, () -> writer.append(Unpooled.wrappedBuffer(line)));
+                    progress.step(1);
+                }
+                job.finish();
+            }
+        }
+
+        private String closeAndSummarize(ImportJob job, LedgerWriter writer) {
+            boolean closed = !noClose
+                    && writer.close()
+                            .handle((metadata, failure) -> failure == null)
+                            .join();
+            String summary = "%s; %s"
+                    .formatted(job.describeStored("entries", "ledger " + writer.ledger()), job.describeResume());
+            return closed
+                    ? summary
+                    : "%s; 'daybook ledger recover %s' closes the ledger and shows its last entry"
+                            .formatted(summary, writer.ledger());
+        }
+    }
+
+    /** Commands about one existing ledger. */
+    abstract static class OnLedger extends Base {
+        @Parameters(index = "0", paramLabel = "LEDGER", description = "the ledger's id")
+        private LedgerId ledger = new LedgerId(0);
+
+        LedgerId ledger() {
+            return ledger;
+        }
+    }
+
+    @Command(
+            name = "read",
+            description = "Prints the entries of a ledger, one per line.",
+            footer = {"", "Example: daybook ledger read 12 --from 100 --to 199"})
+    static final class Read extends OnLedger {
+        private static final int ENTRIES_PER_READ = 500;
+        private static final long BYTES_PER_READ = 4 << 20;
+
+        @Option(names = "--from", paramLabel = "ENTRY", description = "first entry (default 0)")
+        private @Nullable Long first;
+
+        @Option(names = "--to", paramLabel = "ENTRY", description = "last entry (default: the last confirmed one)")
+        private @Nullable Long to;
+
+        @Override
+        protected void check() {
+            long from = first == null ? 0 : first;
+            if (from < 0 || (to != null && to < from)) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "there are no entries %d to %s: ids count from 0 upwards; correct --from or --to"
+                                .formatted(from, to == null ? "the last" : to.toString()));
+            }
+        }
+
+        @Override
+        protected int run(Connection connection) {
+            try (LedgerReader reader =
+                    connection.ledgers().open(ledger(), open()).join()) {
+                long from = first == null ? 0 : first;
+                long last = reader.closed()
+                        ? reader.lastAddConfirmed()
+                        : reader.readLastAddConfirmed().join();
+                long asked = to != null ? to : first != null ? first : -1;
+                if (asked > last) {
+                    throw new CommandFailure(
+                            ExitCode.NOT_FOUND,
+                            "ledger %s has no confirmed entry %d%s"
+                                    .formatted(
+                                            ledger(), asked, last < 0 ? ": it has none" : "; the last one is " + last));
+                }
+                long end = to != null ? to : last;
+                BufferedOutput out = new BufferedOutput(System.out);
+                long next = from;
+                while (next <= end) {
+                    int count = (int) Math.min(ENTRIES_PER_READ, end - next + 1);
+                    try (LedgerEntries entries =
+                            reader.readBatch(next, count, BYTES_PER_READ).join()) {
+                        for (LedgerEntry entry : entries) {
+                            print(out, entry);
+                        }
+                        next += entries.size();
+                    } finally {
+                        out.flush(); // also after a failure: the entries before it are good
+                    }
+                }
+                return ExitCode.OK;
+            }
+        }
+
+        private void print(BufferedOutput out, LedgerEntry entry) {
+            if (output.json()) {
+                Map<String, Object> row = new LinkedHashMap<>();
+                row.put("entry", entry.entryId());
+                BufferedOutput.putBytes(row, "value", entry.bytes());
+                out.line(JsonOutput.line(row));
+            } else {
+                out.line(entry.bytes());
+            }
+        }
+    }
+
+    @Command(
+            name = "info",
+            description = "Prints the metadata of a ledger, with its stream and the owner of that stream.",
+            footer = {"", "Example: daybook ledger info 12 -o json"})
+    static final class Info extends OnLedger {
+        @Override
+        protected int run(Connection connection) {
+            LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
+            List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
+            print(connection, ledger(), record, hints, output.json());
+            return ExitCode.OK;
+        }
+    }
+
+    private static Map<String, Object> fields(
+            Connection connection, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints) {
+        Map<String, Object> fields = LedgerFields.of(ledger, record, hints);
+        new LedgerOwners(connection).find(ledger, record).addTo(fields);
+        return fields;
+    }
+
+    private static void print(
+            Connection connection, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints, boolean json) {
+        PrintStream out = System.out;
+        Map<String, Object> fields = fields(connection, ledger, record, hints);
+        if (json) {
+            out.println(JsonOutput.line(fields));
+        } else {
+            fields.forEach((name, value) -> {
+                if (!(value instanceof List)) {
+                    out.printf("%-12s %s%n", name, value);
+                }
+            });
+            for (Fragment fragment : record.fragments()) {
+                out.printf("%-12s from entry %d on %s%n", "fragment", fragment.firstEntry(), fragment.bookies());
+            }
+            for (RepairHint hint : hints) {
+                out.printf(
+                        "%-12s entries %d to %d may lack their copy on %s, slot %d of the fragment from entry %d%n",
+                        "to repair", hint.firstEntry(), hint.lastEntry(), hint.bookie(), hint.slot(), hint.fragment());
+            }
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "Lists all ledgers, with their streams and the owners of those streams.",
+            footer = {"", "Example: daybook ledger list -o json"})
+    static final class ListAll extends Base {
+        @Override
+        protected int run(Connection connection) {
+            List<LedgerId> ids = connection.ledgers().list().join();
+            Table table = new Table("ledger", "state", "lastEntry", "length", "stream", "owner");
+            LedgerOwners owners = new LedgerOwners(connection);
+            List<CompletableFuture<LedgerMetadata>> records = new ArrayList<>();
+            for (LedgerId id : ids) {
+                records.add(connection.ledgers().metadata(id));
+            }
+            for (int i = 0; i < ids.size(); i++) {
+                LedgerMetadata record = Connection.unlessGone(records.get(i));
+                if (record != null) { // deleted since it was listed
+                    LedgerOwners.Use use = owners.find(ids.get(i), record);
+                    table.row(
+                            ids.get(i).value(),
+                            record.state().name(),
+                            record.lastEntry(),
+                            record.length(),
+                            use.stream(),
+                            use.owner());
+                }
+            }
+            table.print(System.out, output.json());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "recover",
+            description = {
+                "Fences the writer of a ledger, determines the last entry and closes the ledger.",
+                "The live owner of a stream continues in a new segment. The writer of any other ledger fails."
+            },
+            footer = {"", "Example: daybook ledger recover 12"})
+    static final class Recover extends OnLedger {
+        @Override
+        protected int run(Connection connection) {
+            LedgerMetadata before = connection.ledgers().metadata(ledger()).join();
+            LedgerOwners.Use use = new LedgerOwners(connection).find(ledger(), before);
+            if (!before.closed() && use.hasLiveWriter()) {
+                System.err.printf(
+                        "warning: fencing the live writer of %s; it will continue in a new segment%n",
+                        use.describe(ledger()));
+            }
+            try (LedgerReader reader =
+                    connection.ledgers().openAndRecover(ledger(), open()).join()) {
+                connection.ledgers().decisions(ledger()).join(); // kept for 'ledger trace' before this process ends
+                List<RepairHint> hints =
+                        connection.ledgers().repairHints(ledger()).join();
+                print(connection, ledger(), reader.metadata(), hints, output.json());
+                return ExitCode.OK;
+            }
+        }
+    }
+
+    @Command(
+            name = "trace",
+            description =
+                    "Prints how a ledger came to its bookies and its end: decisions of recoveries, and of writers that met trouble.",
+            footer = {"", "Example: daybook ledger trace 12"})
+    static final class Trace extends OnLedger {
+        @Override
+        protected int run(Connection connection) {
+            LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
+            List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
+            List<String> decisions = connection.ledgers().decisions(ledger()).join();
+            if (output.json()) {
+                Map<String, Object> fields = fields(connection, ledger(), record, hints);
+                fields.put("decisions", decisions);
+                System.out.println(JsonOutput.line(fields));
+                return ExitCode.OK;
+            }
+            print(connection, ledger(), record, hints, false);
+            System.out.println();
+            if (decisions.isEmpty()) {
+                System.out.println("no decisions were kept: its writer met no trouble, and nobody recovered it");
+            }
+            decisions.forEach(System.out::println);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description = {
+                "Deletes a ledger permanently, and fences its writer first if it is open.",
+                "If the ledger is a segment of a stream, its records are lost. Use 'stream truncate' or 'stream delete' instead."
+            },
+            footer = {"", "Example: daybook ledger delete 12 --yes"})
+    static final class Delete extends OnLedger {
+        @Option(
+                names = "--force",
+                description = "delete it also if it cannot be sealed because too many of its bookies are gone")
+        private boolean force;
+
+        @Mixin
+        private final ConfirmOptions confirm = new ConfirmOptions();
+
+        @Override
+        protected int run(Connection connection) {
+            LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
+            LedgerOwners.Use use = new LedgerOwners(connection).find(ledger(), record);
+            String what = "ledger %s (%s, last entry %d, %d bytes%s)"
+                    .formatted(
+                            ledger(),
+                            record.state(),
+                            record.lastEntry(),
+                            record.length(),
+                            use.stream().isEmpty() ? "" : "; " + use.describeStream());
+            if (use.hasLiveWriter()) {
+                System.err.printf(
+                        "warning: %s has a live writer, which stops if acknowledged records are deleted%n",
+                        use.describe(ledger()));
+            }
+            boolean proceed = confirm.proceed("delete " + what);
+            if (proceed) {
+                LedgerClient ledgers = connection.ledgers();
+                (force ? ledgers.deleteUnrecoverable(ledger(), open()) : ledgers.delete(ledger(), open())).join();
+                System.err.println("deleted " + what + consequence(use));
+            }
+            output.deleted("ledger", ledger().value(), proceed);
+            return ExitCode.OK;
+        }
+
+        private static String consequence(LedgerOwners.Use use) {
+            SegmentInfo segment = use.segment();
+            if (segment == null
+                    || !(segment.state() == SegmentInfo.State.OPEN || segment.state() == SegmentInfo.State.CLOSED)) {
+                return "";
+            }
+            return "; the stream still lists it, so accept the loss with 'daybook stream force-close %s --segment %d'"
+                    .formatted(use.stream(), segment.seq());
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package io.daybook.cli.ledger;
+
+import io.daybook.base.error.DaybookException;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.cli.connection.Connection;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.writer.SegmentLedgers;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the stream that a ledger belongs to, and the owner of that stream, for commands that name a ledger.
+ *
+ * <p>Each stream is read once, so an instance is a snapshot. Its methods block, and are for the command's thread.
+ */
+public final class LedgerOwners {
+    private final MetaStore store;
+    private final Loop loop;
+    private final Map<StreamKey, Stream> streams = new LinkedHashMap<>();
+
+    /**
+     * What a ledger is used for.
+     *
+     * @param stream the stream's name, or its id if its metadata is deleted or unreadable; empty for a plain ledger
+     * @param namespace the path of the stream's namespace; empty for a plain ledger
+     * @param owner the stream's owner, or an empty string if it has none
+     * @param ownerLive whether the owner's process is still registered
+     * @param segment the ledger's segment, or null if the stream does not list it
+     * @param unlisted whether the stream has moved the ledger to its garbage
+     */
+    public record Use(
+            String stream,
+            String namespace,
+            String owner,
+            boolean ownerLive,
+            @Nullable SegmentInfo segment,
+            boolean unlisted) {
+        static final Use NONE = new Use("", "", "", false, null, false);
+
+        /** Whether a live owner writes to the ledger, or has created it for its next segment. */
+        public boolean hasLiveWriter() {
+            return ownerLive && segment != null && !segment.ended();
+        }
+
+        /** Returns a phrase such as "ledger 7 (stream orders, owner 10.0.0.5:4180)". */
+        public String describe(LedgerId ledger) {
+            return stream.isEmpty() ? "ledger " + ledger : "ledger %s (%s)".formatted(ledger, describeStream());
+        }
+
+        /** Returns how to get rid of the ledger if its segment was given up or removed, or else null. */
+        @Nullable
+        String disposal(LedgerId ledger) {
+            if (unlisted) {
+                return "stream %s no longer lists ledger %s; a janitor deletes it after client.stream.read-grace or client.stream.fenced-delete-delay, or run 'daybook ledger delete %s'"
+                        .formatted(stream, ledger, ledger);
+            }
+            if (segment != null && segment.state() == SegmentInfo.State.LOST) {
+                return "ledger %s is segment %d of stream %s, which was given up; once the stream has been appended to again, run 'daybook ledger delete %s'"
+                        .formatted(ledger, segment.seq(), stream, ledger);
+            }
+            return null;
+        }
+
+        String describeStream() {
+            return "stream %s, %s"
+                    .formatted(
+                            stream,
+                            owner.isEmpty() ? "no owner" : "owner " + owner + (ownerLive ? "" : ", which has stopped"));
+        }
+
+        /** Adds the stream, its namespace and its owner to the fields of a ledger, as far as they exist. */
+        void addTo(Map<String, Object> fields) {
+            if (!stream.isEmpty()) {
+                fields.put("stream", stream);
+                fields.put("namespace", namespace);
+            }
+            if (segment != null) {
+                fields.put("segment", segment.seq());
+            }
+            if (!owner.isEmpty()) {
+                fields.put("owner", owner);
+                fields.put("ownerLive", ownerLive);
+            }
+        }
+    }
+
+    private record StreamKey(String namespace, StreamId id) {}
+
+    private record Stream(String name, @Nullable StreamMetadata metadata, boolean ownerLive) {}
+
+    public LedgerOwners(MetaStore store, Loop loop) {
+        this.store = store;
+        this.loop = loop;
+    }
+
+    public LedgerOwners(Connection connection) {
+        this(connection.store(), connection.loop());
+    }
+
+    public LedgerOwners(RepairAccess access) {
+        this(access.store(), access.home().loop());
+    }
+
+    /** Reads the ledger's metadata from {@code ledgers} and returns its use. A deleted ledger has none. */
+    public Use find(LedgerId ledger, LedgerMetadataStore ledgers) {
+        Versioned<LedgerMetadata> found;
+        try {
+            found = ledgers.read(ledger, loop).join();
+        } catch (CompletionException failure) {
+            return new Use(unknown(failure), "", "", false, null, false);
+        }
+        return found == null ? Use.NONE : find(ledger, found.value());
+    }
+
+    public Use find(LedgerId ledger, LedgerMetadata metadata) {
+        byte[] path = metadata.custom().get(LedgerMetadata.NAMESPACE);
+        String namespace = path == null ? "" : new String(path, StandardCharsets.UTF_8);
+        SegmentLedgers.Maker maker = SegmentLedgers.maker(metadata, namespace);
+        if (maker == null) {
+            return Use.NONE;
+        }
+        Stream stream = streams.computeIfAbsent(new StreamKey(namespace, maker.stream()), this::read);
+        StreamMetadata current = stream.metadata();
+        if (current == null) {
+            return new Use(stream.name(), namespace, "", false, null, false);
+        }
+        StreamOwner owner = current.owner();
+        SegmentInfo segment = current.segments().stream()
+                .filter(each -> each.ledger().equals(ledger))
+                .findFirst()
+                .orElse(null);
+        return new Use(
+                stream.name(),
+                namespace,
+                owner == null ? "" : owner.address(),
+                stream.ownerLive(),
+                segment,
+                current.garbage().stream().anyMatch(garbage -> garbage.ledger().equals(ledger)));
+    }
+
+    private Stream read(StreamKey key) {
+        NamespaceLayout layout = new NamespaceLayout(key.namespace());
+        try {
+            Versioned<StreamMetadata> found = new StreamNodes(store, layout)
+                    .readLinearizable(key.id(), loop)
+                    .join();
+            if (found == null || found.value().state() == StreamMetadata.LifeState.DELETING) {
+                return new Stream(key.id() + " (deleted)", null, false);
+            }
+            StreamOwner owner = found.value().owner();
+            boolean live = owner != null
+                    && store.get(layout.instance(owner.instanceId()), loop).join() != null;
+            return new Stream(found.value().name(), found.value(), live);
+        } catch (CompletionException failure) {
+            return new Stream(key.id() + " " + unknown(failure), null, false);
+        }
+    }
+
+    /** Commands about ledgers are needed most when metadata is damaged, so a failed lookup is shown, not thrown. */
+    private static String unknown(CompletionException failure) {
+        if (Futures.cause(failure) instanceof DaybookException known) {
+            return "(unknown: %s)".formatted(known.getMessage());
+        }
+        throw failure;
+    }
+}

@@ -1,0 +1,62 @@
+package io.daybook.cli.output;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** How a command prints its result. */
+public final class OutputOptions {
+
+    /** Forms of output. */
+    enum Format {
+        TEXT,
+        JSON
+    }
+
+    @Option(
+            names = {"-o", "--output"},
+            paramLabel = "FORMAT",
+            defaultValue = "text",
+            description = "text (default) or json: one JSON value per line on standard output")
+    private Format format = Format.TEXT;
+
+    /** Says that a metadata server can be used. */
+    public void ready(String metadata) {
+        ready(metadata, null, List.of());
+    }
+
+    /** Says that a cluster can be used; {@code http} is where its proxy listens. */
+    public void ready(String metadata, @Nullable String http, List<String> bookies) {
+        if (json()) {
+            Map<String, Object> line = new LinkedHashMap<>();
+            line.put("ready", true);
+            line.put("metadata", metadata);
+            if (http != null) {
+                line.put("http", http);
+            }
+            line.put("bookies", bookies);
+            line.put("pid", ProcessHandle.current().pid());
+            System.out.println(JsonOutput.line(line));
+        } else {
+            System.out.println("ready metadata=" + metadata
+                    + (http == null ? "" : " http=" + http)
+                    + (bookies.isEmpty() ? "" : " bookies=" + String.join(",", bookies)));
+        }
+    }
+
+    /** Says, as JSON only, whether a destructive command has done it. */
+    public void deleted(String kind, Object which, boolean done) {
+        if (json()) {
+            Map<String, Object> line = new LinkedHashMap<>();
+            line.put(kind, which);
+            line.put("deleted", done);
+            System.out.println(JsonOutput.line(line));
+        }
+    }
+
+    public boolean json() {
+        return format == Format.JSON;
+    }
+}

@@ -1,0 +1,293 @@
+package io.daybook.cli.proxy;
+
+import io.daybook.base.config.ConfigTree;
+import io.daybook.base.config.DataSize;
+import io.daybook.base.seam.HostPort;
+import io.daybook.bookie.server.BookieConfig;
+import io.daybook.cli.config.ClientOptions;
+import io.daybook.cli.config.ConfigOptions;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.MetadataOption;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.Ports;
+import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.proxy.client.ProxyClientConfig;
+import io.daybook.proxy.peer.ProxyCalls;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.proxy.wire.ProxyLinks;
+import io.daybook.proxy.wire.ProxyState;
+import io.daybook.stream.writer.WriterConfig;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook proxy …}: servers through which programs in any language use streams. */
+@Command(
+        name = "proxy",
+        description = "Proxies: HTTP servers in front of streams.",
+        subcommands = {
+            ProxyCommand.Start.class,
+            ProxyCommand.ListAll.class,
+            ProxyCommand.Streams.class,
+            ProxyCommand.Drain.class,
+            ProxyCommand.Move.class
+        })
+public final class ProxyCommand extends CommandGroup {
+
+    @Command(
+            name = "start",
+            description = "Runs a proxy until it is interrupted; the first line of output says that it can be used.",
+            footer = {"", "Example: daybook proxy start --port 3180 --set proxy.idle-release=1min"})
+    static final class Start implements Callable<Integer> {
+        @Mixin
+        private final MetadataOption metadata = new MetadataOption();
+
+        @Mixin
+        private final ConfigOptions config = new ConfigOptions();
+
+        @Mixin
+        private final NamespaceOptions namespace = new NamespaceOptions();
+
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        @Option(
+                names = "--port",
+                paramLabel = "PORT",
+                description = "port to listen on, 0 for any free one (default 3180)")
+        private @Nullable Integer port;
+
+        @Override
+        public Integer call() {
+            namespace.check();
+            Map<String, String> flags = new LinkedHashMap<>();
+            if (port != null) {
+                flags.put("proxy.port", Integer.toString(Ports.check("--port", port)));
+            }
+            ConfigTree tree = config.tree(flags);
+            ProxyConfig settings = ProxyConfig.from(tree.section("proxy"));
+            ClientConfig client = ClientConfig.from(tree.section("client"));
+            WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
+            // The bookie's settings may be in the same file. The default of memory is meant for a bookie only.
+            DataSize memory = BookieConfig.from(tree).memory();
+            if (tree.settings().stream()
+                    .anyMatch(each ->
+                            each.path().equals("memory") && !each.origin().equals("default"))) {
+                settings = settings.toBuilder().memory(memory).build();
+            }
+            ProxyClientConfig.from(tree.section("client"));
+            tree.check();
+            String configured = ClientOptions.cluster(tree.settings());
+            String cluster = configured != null && config.sets("metadata.uri") && !metadata.onCommandLine()
+                    ? configured
+                    : metadata.choose(configured);
+            NamespaceConfig served = NamespaceConfig.DEFAULT
+                    .withStreamRoot(namespace.root)
+                    .withNamespace(namespace.name)
+                    .withWriter(streams);
+            try (ShutdownSignal running = new ShutdownSignal();
+                    ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings)) {
+                if (output.json()) {
+                    Map<String, Object> line = new LinkedHashMap<>();
+                    line.put("ready", true);
+                    line.put("http", proxy.address().toString());
+                    line.put("admin", proxy.adminAddress().toString());
+                    line.put("pid", ProcessHandle.current().pid());
+                    System.out.println(JsonOutput.line(line));
+                } else {
+                    System.out.println("ready http=" + proxy.address());
+                    System.err.println("the console is at http://%s/".formatted(proxy.adminAddress()));
+                }
+                running.await();
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    /** One proxy, as a command reaches it. */
+    private record Asked(ProxyLinks links, ProxyCalls proxies, String url) implements AutoCloseable {
+
+        /** A usage error if {@code address} is none. */
+        static Asked at(String address, ClientOptions client) {
+            if (!HostPort.isInUrl(address)) {
+                throw new CommandFailure(ExitCode.USAGE, "'%s' is not of the form host:port".formatted(address));
+            }
+            ProxyLinks links = client.read().proxies().links();
+            return new Asked(links, new ProxyCalls(links), links.url(address));
+        }
+
+        @Override
+        public void close() {
+            links.close();
+        }
+    }
+
+    private static void print(List<ProxyState> proxies, OutputOptions output) {
+        Table table = new Table("proxy", "state", "streams", "bytesPerS");
+        for (ProxyState proxy : proxies.stream()
+                .sorted(Comparator.comparing(ProxyState::address))
+                .toList()) {
+            table.row(
+                    proxy.address().replaceFirst("^https?://", ""),
+                    proxy.draining() ? "DRAINING" : "UP",
+                    proxy.streams(),
+                    proxy.bytesPerSecond());
+        }
+        table.print(System.out, output.json());
+    }
+
+    @Command(
+            name = "list",
+            description =
+                    "Prints the proxies of the cluster, how many streams each has, and what was appended to them in the last minute.",
+            footer = {"", "Example: daybook proxy list --proxy 10.0.0.7:3180"})
+    static final class ListAll extends ConnectedCommand {
+        @Mixin
+        private final NamespaceOptions namespace = new NamespaceOptions();
+
+        @Option(
+                names = "--proxy",
+                paramLabel = "HOST:PORT",
+                description = "ask this proxy about the others, instead of the cluster itself")
+        private @Nullable String proxy;
+
+        @Override
+        public Integer call() throws Exception {
+            if (proxy == null) {
+                return super.call();
+            }
+            namespace.checkForProxy(metadata);
+            try (Asked asked = Asked.at(proxy, client)) {
+                return list(asked);
+            }
+        }
+
+        @Override
+        protected void check() {
+            namespace.check();
+        }
+
+        @Override
+        protected int run(Connection connection) {
+            try (Namespace opened = connection.namespace(namespace.root, namespace.name)) {
+                List<String> proxies = opened.processes().join().stream()
+                        .filter(address -> ProxyLinks.isUrl(address))
+                        .toList();
+                for (String each : proxies) {
+                    try (Asked asked = Asked.at(each.replaceFirst("^https?://", ""), client)) {
+                        return list(asked);
+                    } catch (CompletionException silent) { // it may have ended just now
+                        if (each.equals(proxies.get(proxies.size() - 1))) {
+                            throw silent;
+                        }
+                    }
+                }
+            }
+            print(List.of(), output);
+            return ExitCode.OK;
+        }
+
+        private int list(Asked one) {
+            print(one.proxies().states(one.url()).join(), output);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "streams",
+            description = "Prints the streams that a proxy has now.",
+            footer = {"", "Example: daybook proxy streams 10.0.0.7:3180"})
+    static final class Streams implements Callable<Integer> {
+        @Parameters(index = "0", paramLabel = "HOST:PORT", description = "the proxy")
+        private String proxy = "";
+
+        @Mixin
+        private final ClientOptions client = new ClientOptions();
+
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        @Override
+        public Integer call() {
+            Table table = new Table("stream");
+            try (Asked asked = Asked.at(proxy, client)) {
+                asked.proxies().owned(asked.url()).join().forEach(table::row);
+            }
+            table.print(System.out, output.json());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "drain",
+            description =
+                    "Has a proxy hand its streams to the others and take no more, as before it is stopped for long.",
+            footer = {"", "Example: daybook proxy drain 10.0.0.7:3180"})
+    static final class Drain implements Callable<Integer> {
+        @Parameters(index = "0", paramLabel = "HOST:PORT", description = "the proxy")
+        private String proxy = "";
+
+        @Option(names = "--end", description = "have it take streams again")
+        private boolean end;
+
+        @Mixin
+        private final ClientOptions client = new ClientOptions();
+
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        @Override
+        public Integer call() {
+            try (Asked asked = Asked.at(proxy, client)) {
+                print(List.of(asked.proxies().drain(asked.url(), end).join()), output);
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "move",
+            description = "Has a proxy take a stream, also from the proxy that has it.",
+            footer = {"", "Example: daybook proxy move orders 10.0.0.8:3180"})
+    static final class Move implements Callable<Integer> {
+        @Parameters(index = "0", paramLabel = "NAME", description = "the stream's name")
+        private String stream = "";
+
+        @Parameters(index = "1", paramLabel = "HOST:PORT", description = "the proxy that is to have it")
+        private String proxy = "";
+
+        @Mixin
+        private final ClientOptions client = new ClientOptions();
+
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        @Override
+        public Integer call() {
+            try (Asked to = Asked.at(proxy, client)) {
+                to.proxies().fetch(to.url(), stream).join();
+                print(List.of(to.proxies().state(to.url()).join()), output);
+            }
+            return ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.time.SystemClock;
+import io.daybook.stream.StartPosition;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+
+/** Parses and formats the stream positions and durations that options accept. */
+public final class Positions {
+    /** What a position may be. */
+    static final String SYNTAX = "head, tail, an offset, a time such as 2026-12-18T02:37:00Z or -10m, or cursor:NAME";
+
+    private Positions() {}
+
+    /** Parses a duration. Unlike the configuration file, the command line also accepts {@code m} for minutes. */
+    public static Duration parseDuration(String word) {
+        return Durations.parse(word.replaceFirst("(?<=\\d)m$", "min"));
+    }
+
+    public static StartPosition parse(String word) {
+        if (word.equals("head")) {
+            return StartPosition.head();
+        }
+        if (word.equals("tail")) {
+            return StartPosition.tail();
+        }
+        if (word.startsWith("cursor:")) {
+            return StartPosition.cursor(word.substring("cursor:".length()));
+        }
+        try {
+            if (!word.isEmpty() && word.chars().allMatch(c -> c >= '0' && c <= '9')) {
+                return StartPosition.offset(Long.parseLong(word));
+            }
+            return StartPosition.time(
+                    word.startsWith("-")
+                            ? Instant.ofEpochMilli(SystemClock.INSTANCE.millis())
+                                    .minus(parseDuration(word.substring(1)))
+                            : Instant.parse(word));
+        } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
+            throw new IllegalArgumentException("'" + word + "' is not a position; use " + SYNTAX, e);
+        }
+    }
+
+    /** The position as the user may have written it. */
+    static String text(StartPosition position) {
+        return switch (position.kind()) {
+            case TIME -> Instant.ofEpochMilli(position.value()).toString();
+            case CURSOR -> "cursor " + position.cursor();
+            case OFFSET -> "offset " + position.value();
+            default -> "the " + position.kind().name().toLowerCase(Locale.ROOT);
+        };
+    }
+}

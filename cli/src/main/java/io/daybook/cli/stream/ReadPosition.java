@@ -1,0 +1,43 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.cli.connection.Connection;
+import io.daybook.stream.StartPosition;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.LongSupplier;
+
+/**
+ * The position at which a command starts to read.
+ *
+ * @param relative whether it is a time that was computed from the local clock, such as {@code -10m}
+ */
+public record ReadPosition(StartPosition start, boolean relative) {
+
+    /**
+     * Moves a relative time to the cluster's clock, with a warning if the clocks disagree.
+     *
+     * @param localAheadMillis measures how far the local clock is ahead; called only for a relative time
+     */
+    ReadPosition corrected(LongSupplier localAheadMillis) {
+        long aheadMillis = relative ? localAheadMillis.getAsLong() : 0;
+        if (Math.abs(aheadMillis) <= CheckedClock.TOLERANCE.toMillis()) {
+            return this;
+        }
+        Instant time = Instant.ofEpochMilli(start.value()).minusMillis(aheadMillis);
+        System.err.printf(
+                "warning: the clock of this machine is %s %s the cluster; reading from %s%n",
+                Durations.format(Duration.ofSeconds(Math.abs(aheadMillis) / 1_000)),
+                aheadMillis > 0 ? "ahead of" : "behind",
+                time);
+        return new ReadPosition(StartPosition.time(time), false);
+    }
+
+    ReadPosition corrected(Connection connection) {
+        return corrected(() -> {
+            long clusterMillis = connection.checkedClock().millis();
+            return connection.loop().clock().millis() - clusterMillis;
+        });
+    }
+}

@@ -1,0 +1,292 @@
+package io.daybook.cli.stream;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.daybook.cli.input.LineReader;
+import io.daybook.cli.output.BufferedOutput;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.proxy.http.RecordJson;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StreamException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** The formats of records on standard input and output. What {@code read} prints, {@code append} accepts. */
+enum RecordEncoding {
+    /** Each line is the value of a record, its bytes as they are. */
+    TEXT,
+    /** One record: its value is all there is to read; values are printed with nothing between them. */
+    RAW,
+    /** Each line is an object with {@code value}, and {@code key} and {@code headers} where there are any. */
+    JSON,
+    /** Each line is the value of a record in base64. */
+    BASE64,
+    /** Each line is a record in the JSON shape of the HTTP API. */
+    NDJSON;
+
+    private static final JsonFactory FACTORY = new JsonFactory();
+
+    boolean isJson() {
+        return this == JSON || this == NDJSON;
+    }
+
+    /** The records of an input. */
+    interface Source {
+        /** Returns the next record, or null at the end of the input. */
+        @Nullable
+        LogRecord next() throws IOException;
+
+        /** The input line of the record that was returned last, starting at 1. */
+        long line();
+    }
+
+    /**
+     * Returns the records of an input, which is read through {@code lines} unless the form is raw.
+     *
+     * @param valueBytesMax the largest value that a record may have
+     * @param decorate is applied to every record
+     */
+    Source source(InputStream in, LineReader lines, int valueBytesMax, UnaryOperator<LogRecord> decorate) {
+        return new Source() {
+            private boolean started;
+
+            @Override
+            public @Nullable LogRecord next() throws IOException {
+                LogRecord record =
+                        RecordEncoding.this != RAW ? nextLine(lines) : started ? null : all(in, valueBytesMax);
+                started = true;
+                return record == null ? null : decorate.apply(record);
+            }
+
+            @Override
+            public long line() {
+                return Math.max(1, lines.lineNumber());
+            }
+        };
+    }
+
+    private static LogRecord all(InputStream in, int valueBytesMax) throws IOException {
+        byte[] all = in.readNBytes(valueBytesMax + 1);
+        if (all.length > valueBytesMax) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "the input is longer than %d bytes, the most one record may have".formatted(valueBytesMax));
+        }
+        return LogRecord.of(all);
+    }
+
+    /** Only the JSON formats skip blank lines. In text and base64, an empty line is a record with an empty value. */
+    private @Nullable LogRecord nextLine(LineReader lines) throws IOException {
+        byte[] line = lines.next();
+        while (isJson() && line != null && isBlank(line)) {
+            line = lines.next();
+        }
+        if (line == null) {
+            return null;
+        }
+        return this == TEXT ? LogRecord.of(line) : parse(line, lines.lineNumber());
+    }
+
+    /** Whether a line has only white space, including no-break spaces, and byte-order marks. */
+    private static boolean isBlank(byte[] line) {
+        if (line.length > 0 && line[0] == '{') {
+            return false;
+        }
+        return new String(line, StandardCharsets.UTF_8)
+                .chars()
+                .allMatch(c -> Character.isWhitespace(c) || Character.isSpaceChar(c) || c == '\uFEFF');
+    }
+
+    /** Longest line that can hold a value of {@code valueBytesMax}. */
+    int lineBytesMax(int valueBytesMax) {
+        // JSON escapes a byte with up to six characters, and NDJSON repeats the value in base64.
+        return this == TEXT ? valueBytesMax : (isJson() ? 8 : 2) * valueBytesMax + (1 << 16);
+    }
+
+    private LogRecord parse(byte[] line, long number) {
+        try {
+            if (this == NDJSON) {
+                return RecordJson.parse(line);
+            }
+            return this == BASE64
+                    ? LogRecord.of(decode(new String(line, StandardCharsets.UTF_8)
+                            .replace("\uFEFF", "")
+                            .strip()))
+                    : object(line);
+        } catch (InvalidRecord | StreamException.Invalid invalid) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "line %d is not a record in JSON: %s".formatted(number, invalid.getMessage()),
+                    invalid);
+        } catch (IOException | IllegalArgumentException malformed) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "line %d is not %s"
+                            .formatted(
+                                    number,
+                                    this == BASE64 ? "base64" : "a record in JSON, such as {\"value\": \"hello\"}"),
+                    malformed);
+        }
+    }
+
+    private static byte[] decode(String text) {
+        return Base64.getDecoder().decode(text);
+    }
+
+    // ---- JSON
+
+    /** Well-formed JSON that is not a record; the message says why. */
+    private static final class InvalidRecord extends IOException {
+        private static final long serialVersionUID = 1;
+
+        InvalidRecord(String message) {
+            super(message);
+        }
+    }
+
+    private static InvalidRecord unknownField(String field, String known) {
+        return new InvalidRecord("unknown field '%s' (%s)".formatted(field, known));
+    }
+
+    /** Returns the current field's name. Fails if the object already had that field, as text or as base64. */
+    private static String fieldName(JsonParser json, Set<String> seen) throws IOException {
+        String field = json.currentName();
+        String plain = field.endsWith("Base64") ? field.substring(0, field.length() - "Base64".length()) : field;
+        if (!seen.add(plain)) {
+            throw new InvalidRecord("'%s' is given twice".formatted(plain));
+        }
+        return field;
+    }
+
+    private static LogRecord object(byte[] line) throws IOException {
+        byte[] key = null;
+        byte[] value = null;
+        boolean hasValue = false;
+        List<RecordHeader> headers = new ArrayList<>();
+        Set<String> seen = new HashSet<>();
+        try (JsonParser json = FACTORY.createParser(line)) {
+            require(json.nextToken() == JsonToken.START_OBJECT);
+            while (json.nextToken() != JsonToken.END_OBJECT) {
+                String field = fieldName(json, seen);
+                json.nextToken();
+                switch (field) {
+                    case "key", "keyBase64" -> key = bytes(json, field);
+                    case "value", "valueBase64" -> {
+                        value = bytes(json, field);
+                        hasValue = true;
+                    }
+                    case "headers" -> {
+                        require(json.currentToken() == JsonToken.START_ARRAY);
+                        while (json.nextToken() != JsonToken.END_ARRAY) {
+                            headers.add(header(json));
+                        }
+                    }
+                    case "offset", "timestamp", "txid" ->
+                        require(json.currentToken().isNumeric());
+                    default -> throw unknownField(field, "a record has value, key and headers");
+                }
+            }
+            require(hasValue && json.nextToken() == null);
+        }
+        return LogRecord.read(key, headers, value);
+    }
+
+    private static RecordHeader header(JsonParser json) throws IOException {
+        require(json.currentToken() == JsonToken.START_OBJECT);
+        Set<String> seen = new HashSet<>();
+        byte[] name = null;
+        byte[] value = null;
+        while (json.nextToken() != JsonToken.END_OBJECT) {
+            String field = fieldName(json, seen);
+            json.nextToken();
+            switch (field) {
+                case "name", "nameBase64" -> name = bytes(json, field);
+                case "value", "valueBase64" -> value = bytes(json, field);
+                default -> throw unknownField(field, "a header has name and value");
+            }
+        }
+        if (name == null || value == null) {
+            throw new IllegalArgumentException("a header has a name and a value");
+        }
+        return new RecordHeader(name, value);
+    }
+
+    private static byte @Nullable [] bytes(JsonParser json, String field) throws IOException {
+        if (json.currentToken() == JsonToken.VALUE_NULL) {
+            return null;
+        }
+        require(json.currentToken() == JsonToken.VALUE_STRING);
+        String text = json.getText();
+        if (field.endsWith("Base64")) {
+            return decode(text);
+        }
+        if (text.codePoints().anyMatch(point -> Character.getType(point) == Character.SURROGATE)) {
+            throw new InvalidRecord(
+                    "'%s' contains an unpaired surrogate, which UTF-8 cannot encode; use '%sBase64' for binary data"
+                            .formatted(field, field));
+        }
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static void require(boolean ok) {
+        if (!ok) {
+            throw new IllegalArgumentException("this is not the JSON of a record");
+        }
+    }
+
+    // ---- output
+
+    void print(BufferedOutput out, ReadRecord record) {
+        switch (this) {
+            case TEXT -> out.line(record.value());
+            case RAW -> out.bytes(record.value());
+            case BASE64 -> out.line(Base64.getEncoder().encodeToString(record.value()));
+            case NDJSON -> out.line(RecordJson.toBytes(record));
+            case JSON -> out.line(JsonOutput.line(row(record)));
+        }
+    }
+
+    private static Map<String, Object> row(ReadRecord record) {
+        Map<String, Object> row = new LinkedHashMap<>();
+        row.put("offset", record.offset());
+        row.put("timestamp", record.timestamp());
+        if (record.txid() != record.timestamp()) {
+            row.put("txid", record.txid());
+        }
+        byte[] key = record.content().key();
+        if (key != null) {
+            BufferedOutput.putBytes(row, "key", key);
+        }
+        if (!record.content().headers().isEmpty()) {
+            List<Object> headers = new ArrayList<>();
+            for (RecordHeader header : record.content().headers()) {
+                Map<String, Object> one = new LinkedHashMap<>();
+                BufferedOutput.putBytes(one, "name", header.name());
+                BufferedOutput.putBytes(one, "value", header.value());
+                headers.add(one);
+            }
+            row.put("headers", headers);
+        }
+        if (record.content().value() == null) {
+            row.put("value", null);
+        } else {
+            BufferedOutput.putBytes(row, "value", record.value());
+        }
+        return row;
+    }
+}

@@ -1,0 +1,147 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.PositionToken;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Skips the part of an input that a producer has already stored, and checks that it is the same input.
+ *
+ * <p>The stream remembers the offsets of a producer's last appends and returns them when an append is repeated. The
+ * records at those offsets are compared with the input, whatever other writers have appended since.
+ */
+final class ResumeCheck {
+    /** As many as a stream remembers offsets for. */
+    private static final int COMPARED_RECORDS = 8;
+
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Namespace namespace;
+    private final String stream;
+    private final StreamWriter writer;
+    private final String producer;
+
+    private record Skipped(long sequence, long line, LogRecord record) {}
+
+    ResumeCheck(Namespace namespace, String stream, StreamWriter writer, String producer) {
+        this.namespace = namespace;
+        this.stream = stream;
+        this.writer = writer;
+        this.producer = producer;
+    }
+
+    /**
+     * Reads the first {@code stored} records of {@code source}.
+     *
+     * @throws CommandFailure if the input has fewer records, or contradicts the last stored ones
+     */
+    void skip(RecordEncoding.Source source, long stored) throws IOException {
+        ArrayDeque<Skipped> latest = new ArrayDeque<>();
+        for (long sequence = 0; sequence < stored; sequence++) {
+            LogRecord record = source.next();
+            if (record == null) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "the input has only %d records, but producer '%s' has already stored %d; supply the complete input, or use another --producer name for a different input"
+                                .formatted(sequence, producer, stored));
+            }
+            if (latest.size() == COMPARED_RECORDS) {
+                latest.removeFirst();
+            }
+            latest.addLast(new Skipped(sequence, source.line(), record));
+        }
+        for (Skipped skipped : latest) {
+            String obstacle = compare(skipped);
+            if (obstacle != null && skipped.sequence() == stored - 1) {
+                System.err.printf(
+                        "warning: cannot compare line %d with the last record of producer '%s' (%s); assuming that the input is the same%n",
+                        skipped.line(), producer, obstacle);
+            }
+        }
+    }
+
+    /** Throws if the stored record differs. Returns why it is not available for a comparison, or null if it is equal. */
+    private @Nullable String compare(Skipped skipped) {
+        ProducerSequence sequence = new ProducerSequence(ProducerSequence.idOf(producer), 0, skipped.sequence());
+        long offset = writer.append(List.of(skipped.record()), AppendOptions.DEFAULT.withProducer(sequence))
+                .join()
+                .firstOffset();
+        if (offset < 0) {
+            return "its offset is no longer known";
+        }
+        LogRecord stored;
+        try {
+            stored = read(offset);
+        } catch (CompletionException failure) {
+            if (Futures.cause(failure) instanceof StreamException refusal && isPermanent(refusal)) {
+                return refusal.getMessage();
+            }
+            throw failure;
+        }
+        if (!stored.equals(LogRecord.read(
+                skipped.record().key(),
+                skipped.record().headers(),
+                skipped.record().value()))) {
+            throw contradiction(skipped, stored, offset);
+        }
+        return null;
+    }
+
+    /** Whether the record will never be readable by this caller, so that repeating the command would not help. */
+    private static boolean isPermanent(StreamException refusal) {
+        return switch (refusal.code()) {
+            case OFFSET_TRUNCATED, DATA_LOSS, DENIED -> true;
+            default -> false;
+        };
+    }
+
+    private LogRecord read(long offset) {
+        try (StreamReader reader = namespace
+                .openReader(stream, StartPosition.token(new PositionToken(writer.stream(), offset, 0, 0)))
+                .join()) {
+            for (ReadRecord record :
+                    reader.next(1, Integer.MAX_VALUE, READ_TIMEOUT).join()) {
+                LogRecord content = record.content();
+                return LogRecord.read(content.key(), content.headers(), content.value());
+            }
+        }
+        throw new CommandFailure(
+                ExitCode.UNAVAILABLE,
+                "timed out reading offset %d to compare it with the input; run the command again".formatted(offset));
+    }
+
+    private CommandFailure contradiction(Skipped skipped, LogRecord stored, long offset) {
+        String advice = isPrefix(stored.value(), skipped.record().value())
+                ? "that record is only the beginning of the line, so the earlier input was probably cut off; append the input from line %d on under another --producer name"
+                        .formatted(skipped.line())
+                : "supply the same input and options as before, or use another --producer name for a different input";
+        return new CommandFailure(
+                ExitCode.CONFLICT,
+                "line %d of the input differs from the record that producer '%s' stored for it at offset %d; %s"
+                        .formatted(skipped.line(), producer, offset, advice));
+    }
+
+    private static boolean isPrefix(byte @Nullable [] part, byte @Nullable [] whole) {
+        return part != null
+                && whole != null
+                && part.length < whole.length
+                && Arrays.mismatch(part, whole) == part.length;
+    }
+}

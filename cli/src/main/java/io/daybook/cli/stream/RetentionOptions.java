@@ -1,0 +1,61 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.config.Durations;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StreamConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** How long a stream keeps its records, as far as the command line says. */
+final class RetentionOptions {
+    @Option(
+            names = "--retention-age",
+            paramLabel = "TIME",
+            description = "delete records that are older, such as 7d; 0 keeps them")
+    private @Nullable Duration age;
+
+    @Option(
+            names = "--retention-size",
+            paramLabel = "SIZE",
+            description =
+                    "keep at least this much of the newest records and delete the rest, such as 10GiB; 0 keeps all")
+    private @Nullable DataSize size;
+
+    @Option(
+            names = "--retention-unread",
+            paramLabel = "BOOL",
+            description = "true keeps records that a cursor has not read, despite the limits")
+    private @Nullable Boolean unread;
+
+    boolean isEmpty() {
+        return age == null && size == null && unread == null;
+    }
+
+    /** {@code config} with what was asked for. */
+    StreamConfig over(StreamConfig config) {
+        Retention old = config.retention();
+        return config.withRetention(new Retention(
+                age == null ? old.ageMax() : age,
+                size == null ? old.sizeMax() : size,
+                unread == null ? old.unread() : unread,
+                old.unreadSizeMax()));
+    }
+
+    static String text(Retention retention) {
+        List<String> limits = new ArrayList<>();
+        if (!retention.ageMax().isZero()) {
+            limits.add(Durations.format(retention.ageMax()));
+        }
+        if (retention.sizeMax().bytes() > 0) {
+            limits.add(retention.sizeMax().toString());
+        }
+        if (limits.isEmpty()) {
+            return "until truncated";
+        }
+        return String.join(" or ", limits) + (retention.unread() ? ", but what is unread" : "");
+    }
+}

@@ -1,0 +1,223 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.cli.input.ImportJob;
+import io.daybook.cli.input.InFlightAppends;
+import io.daybook.cli.input.LineReader;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook stream append}: standard input to records. */
+@Command(
+        name = "append",
+        description = {
+            "Appends each line of standard input as one record, with its bytes unchanged, and prints the count on standard error.",
+            "On a failure, SIGTERM or Ctrl-C, it releases the stream and says how many records it stored and where to resume."
+        },
+        footer = {
+            "",
+            "Example: seq 1 1000 | daybook stream append numbers --create",
+            "         daybook stream append orders --producer import-7 <orders.txt   (safe to repeat after a failure)"
+        })
+final class StreamAppend extends StreamCommand.OnStream {
+    private static final Duration OWNER_WAIT = Duration.ofSeconds(30);
+
+    @Mixin
+    private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
+
+    @Option(
+            names = "--create",
+            description =
+                    "create the stream if there is none; exits 4 if it exists with other settings than those given")
+    private boolean create;
+
+    @Option(
+            names = "--take-over",
+            description =
+                    "fence the current owner of the stream, instead of waiting up to 30 s for it to release the stream")
+    private boolean takeOver;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORM",
+            defaultValue = "text",
+            description =
+                    "text (default): one record per line; ndjson (as in the HTTP API), json, base64: one record per line, as 'read' prints them (ndjson and json skip blank lines); raw: the whole input is one record")
+    private RecordEncoding form = RecordEncoding.TEXT;
+
+    @Option(names = "--key", paramLabel = "KEY", description = "the key of every record")
+    private @Nullable String key;
+
+    @Option(
+            names = "--header",
+            paramLabel = "NAME=VALUE",
+            description = "a header of every record; may be repeated, also with the same name")
+    private List<String> headerOptions = new ArrayList<>();
+
+    private List<RecordHeader> headers = List.of();
+
+    @Option(
+            names = "--producer",
+            paramLabel = "NAME",
+            description =
+                    "a name for this input; a later run with the same name skips the stored records, and exits 4 if its input contradicts the last of them")
+    private @Nullable String producer;
+
+    @Override
+    protected void check() {
+        super.check();
+        options.over(StreamConfig.DEFAULT);
+        headers = headerOptions.stream().map(StreamAppend::header).toList();
+    }
+
+    private static RecordHeader header(String option) {
+        int equals = option.indexOf('=');
+        if (equals < 0) {
+            throw new CommandFailure(ExitCode.USAGE, "--header '%s' is not of the form NAME=VALUE".formatted(option));
+        }
+        return new RecordHeader(
+                option.substring(0, equals).getBytes(StandardCharsets.UTF_8),
+                option.substring(equals + 1).getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    int run(Namespace namespace) throws Exception {
+        try (ImportJob job = new ImportJob(System.in, new InFlightAppends())) {
+            StreamWriter writer;
+            try {
+                writer = openWriter(namespace);
+            } catch (CompletionException failure) {
+                throw job.failure(failure, "no records were stored");
+            }
+            job.interruptOnExit();
+            writer.closed().whenComplete((closed, failure) -> {
+                if (failure != null) {
+                    job.fail(failure);
+                }
+            });
+            int valueBytesMax = StreamConfig.DEFAULT.recordSizeMax().intBytes();
+            LineReader lines = new LineReader(job.input(), form.lineBytesMax(valueBytesMax));
+            RecordEncoding.Source source = form.source(job.input(), lines, valueBytesMax, this::marked);
+            long known = -1;
+            try {
+                known = skipStored(namespace, writer, source);
+                append(job, writer, source, known);
+                writer.close().join();
+            } catch (IOException | RuntimeException failure) {
+                job.awaitOutcomes();
+                // A failure of the close would only repeat or hide the first failure, but it can reveal a loss.
+                writer.close()
+                        .exceptionally(alsoFailed -> {
+                            job.noteLoss(alsoFailed);
+                            return null;
+                        })
+                        .join();
+                throw job.failure(failure, summary(job, known >= 0));
+            }
+            print(writer.committedTail(), job.stored(), known);
+            if (form == RecordEncoding.TEXT) {
+                lines.printRemark();
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    private StreamWriter openWriter(Namespace namespace) {
+        if (create) {
+            options.createIfMissing(namespace, name());
+        }
+        options.requireSame(namespace, name());
+        return namespace
+                .openWriter(name(), takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNER_WAIT))
+                .join();
+    }
+
+    /** Skips the records that the producer has already stored, and returns their number. */
+    private long skipStored(Namespace namespace, StreamWriter writer, RecordEncoding.Source source) throws IOException {
+        if (producer == null) {
+            return 0;
+        }
+        long stored = writer.lastSequence(ProducerSequence.idOf(producer)).join() + 1;
+        new ResumeCheck(namespace, name(), writer, producer).skip(source, stored);
+        return stored;
+    }
+
+    private void append(ImportJob job, StreamWriter writer, RecordEncoding.Source source, long firstSequence)
+            throws IOException, InterruptedException {
+        long id = producer == null ? 0 : ProducerSequence.idOf(producer);
+        long sequence = firstSequence;
+        try (Progress progress = new Progress("appending", "records", -1, SystemClock.INSTANCE)) {
+            for (LogRecord next = source.next(); next != null; next = source.next()) {
+                LogRecord record = next;
+                ProducerSequence number = producer == null ? null : new ProducerSequence(id, 0, sequence++);
+                job.append(
+                        source.line(),
+                        (int) Math.min(Integer.MAX_VALUE, record.contentBytes()),
+                        () -> number == null
+                                ? writer.append(record)
+                                : writer.append(List.of(record), AppendOptions.DEFAULT.withProducer(number)));
+                progress.step(1);
+            }
+            job.finish();
+        }
+    }
+
+    /** Says what a failed run has stored, and how to resume it if it had started to append. */
+    private String summary(ImportJob job, boolean started) {
+        String stored = job.describeStored("records", "stream " + name());
+        if (!started || form == RecordEncoding.RAW) {
+            return stored;
+        }
+        return producer == null
+                ? stored + "; " + job.describeResume()
+                : stored + "; to resume, repeat the command with the whole input and the same --producer";
+    }
+
+    private LogRecord marked(LogRecord record) {
+        LogRecord marked = key == null ? record : record.withKey(key.getBytes(StandardCharsets.UTF_8));
+        for (RecordHeader header : headers) {
+            marked = marked.withHeader(header);
+        }
+        return marked;
+    }
+
+    private void print(long tail, long appended, long known) {
+        Map<String, Object> result = new LinkedHashMap<>();
+        result.put("stream", name());
+        result.put("records", appended);
+        result.put("tail", tail);
+        if (producer != null) {
+            result.put("known", known);
+        }
+        if (output.json()) {
+            System.out.println(JsonOutput.line(result));
+        } else {
+            System.err.printf("appended %,d records to %s; its tail is %d%n", appended, name(), tail);
+            if (known > 0) {
+                System.err.printf("%,d were there already%n", known);
+            }
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.LedgerState;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.writer.TailCheck;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook stream check}: whether a stream is what its record says. */
+@Command(
+        name = "check",
+        description =
+                "Compares a stream's record with its ledgers, and reads what the next writer needs; exits with 7 if something is wrong.",
+        footer = {"", "Example: daybook stream check numbers --records"})
+final class StreamCheck extends ConnectedCommand {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Set<StreamException.Code> DAMAGE =
+            Set.of(StreamException.Code.CORRUPT, StreamException.Code.DATA_LOSS);
+
+    @Mixin
+    private final NamespaceOptions namespace = new NamespaceOptions();
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "the stream's name")
+    private String name = "";
+
+    @Option(names = "--records", description = "read every record, too")
+    private boolean records;
+
+    @Override
+    protected void check() {
+        namespace.check();
+    }
+
+    @Override
+    protected int run(Connection connection) {
+        List<String> problems = new ArrayList<>();
+        long read = 0;
+        try (Namespace opened = connection.namespace(namespace.root, namespace.name)) {
+            LogStream stream = opened.open(name).join();
+            StreamInfo info = stream.describe().join();
+            for (StreamInfo.Segment segment : info.segments()) {
+                check(segment, connection, problems);
+            }
+            if (problems.isEmpty()) {
+                read = records ? read(stream, info, problems) : 0;
+                problems.addAll(checkTail(stream, connection));
+            }
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("stream", name);
+            result.put("segments", info.segments().size());
+            result.put("records", read);
+            result.put("problems", problems);
+            if (output.json()) {
+                System.out.println(JsonOutput.line(result));
+            } else {
+                problems.forEach(System.out::println);
+                System.err.printf(
+                        "%d segments were compared and %,d records read; %d problems%n",
+                        info.segments().size(), read, problems.size());
+            }
+        }
+        return problems.isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS;
+    }
+
+    private static void check(StreamInfo.Segment segment, Connection connection, List<String> problems) {
+        if (segment.state().equals("LOST")) {
+            problems.add("segment %d is lost, with offsets %d to %d"
+                    .formatted(segment.sequence(), segment.startOffset(), segment.endOffset()));
+            return;
+        }
+        LedgerMetadata ledger = Connection.unlessGone(connection.ledgers().metadata(new LedgerId(segment.ledger())));
+        if (ledger == null) {
+            problems.add("ledger %d of segment %d does not exist".formatted(segment.ledger(), segment.sequence()));
+        } else if (segment.state().equals("CLOSED") && ledger.state() != LedgerState.CLOSED) {
+            problems.add("segment %d is closed, but its ledger %d is %s"
+                    .formatted(segment.sequence(), segment.ledger(), ledger.state()));
+        } else if (segment.state().equals("CLOSED") && ledger.length() != segment.bytes()) {
+            problems.add("segment %d has %d bytes, but its ledger %d has %d"
+                    .formatted(segment.sequence(), segment.bytes(), segment.ledger(), ledger.length()));
+        }
+    }
+
+    private List<String> checkTail(LogStream stream, Connection connection) {
+        NamespaceLayout layout =
+                connection.binding(namespace.root, namespace.name).resolve().join();
+        Versioned<StreamMetadata> found = new StreamNodes(connection.store(), layout)
+                .readLinearizable(stream.id(), connection.loop())
+                .join();
+        if (found == null) {
+            throw new CommandFailure(ExitCode.NOT_FOUND, "stream %s was deleted during the check".formatted(name));
+        }
+        return TailCheck.run(found.value(), connection.ledgers(), connection.checkedClock(), connection.loop())
+                .join();
+    }
+
+    /** Reads all records up to the first that is damaged or lost; says how many. */
+    private long read(LogStream stream, StreamInfo info, List<String> problems) {
+        long next = info.head();
+        try (StreamReader reader = stream.openReader(StartPosition.head()).join()) {
+            while (next < info.tail()) {
+                Records some;
+                try {
+                    some = reader.next(10_000, 4 << 20, PATIENCE).join();
+                } catch (CompletionException failure) {
+                    if (Futures.cause(failure) instanceof StreamException broken && DAMAGE.contains(broken.code())) {
+                        problems.add(String.valueOf(broken.getMessage()));
+                        break;
+                    }
+                    throw failure;
+                }
+                if (some.isEmpty()) {
+                    throw new CommandFailure(
+                            ExitCode.UNAVAILABLE,
+                            "offset %d could not be read in %d s".formatted(next, PATIENCE.toSeconds()));
+                }
+                for (ReadRecord record : some) {
+                    next = record.offset() + 1;
+                }
+            }
+        }
+        return next - info.head();
+    }
+}

@@ -1,0 +1,325 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Futures;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.connection.ProxyAddressConverter;
+import io.daybook.cli.output.BufferedOutput;
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ConfirmOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.Replication;
+import io.daybook.namespace.Namespace;
+import io.daybook.proxy.ProxyClient;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook stream …}: named streams, one record per line of text. */
+@Command(
+        name = "stream",
+        description = "Streams: named, ordered sequences of records.",
+        subcommands = {
+            StreamCommand.Create.class,
+            StreamCommand.ListAll.class,
+            StreamCommand.Info.class,
+            StreamAppend.class,
+            StreamRead.class,
+            StreamTail.class,
+            StreamTruncate.class,
+            StreamSeal.class,
+            StreamRename.class,
+            StreamConfigure.class,
+            StreamCursors.class,
+            StreamDefaults.class,
+            StreamCheck.class,
+            StreamForceClose.class,
+            StreamCommand.Delete.class
+        })
+public final class StreamCommand extends CommandGroup {
+    /** What every stream command takes. */
+    abstract static class Base extends ConnectedCommand {
+        @Mixin
+        private final NamespaceOptions namespace = new NamespaceOptions();
+
+        @Option(
+                names = "--proxy",
+                paramLabel = "HOST:PORT",
+                converter = ProxyAddressConverter.class,
+                description =
+                        "go through this proxy, or one of several with commas between them, instead of to the cluster itself")
+        private @Nullable String proxy;
+
+        @Override
+        public final Integer call() throws Exception {
+            String proxies = proxy;
+            if (proxies == null) {
+                return super.call();
+            }
+            namespace.checkForProxy(metadata);
+            check();
+            CompletableFuture<Namespace> connecting = CommandFailure.checkUsage(
+                    () -> ProxyClient.connect("daybook://" + proxies, client.readForProxies()));
+            try (Namespace opened = connecting.join()) {
+                return run(opened);
+            }
+        }
+
+        @Override
+        protected final int run(Connection connection) throws Exception {
+            prepare(connection);
+            try (Namespace opened = connection.namespace(namespace.root, namespace.name)) {
+                return run(opened);
+            }
+        }
+
+        @Override
+        protected void check() {
+            namespace.check();
+        }
+
+        /** Runs before {@link #run(Namespace)}, unless the command goes through a proxy. */
+        void prepare(Connection connection) {}
+
+        final boolean throughProxy() {
+            return proxy != null;
+        }
+
+        abstract int run(Namespace namespace) throws Exception;
+    }
+
+    /** Commands about one stream. */
+    abstract static class OnStream extends Base {
+        @Parameters(index = "0", paramLabel = "NAME", description = "the stream's name")
+        private String name = "";
+
+        String name() {
+            return name;
+        }
+
+        /** Resolves the name. A command does this once, so that it acts on the stream that it has looked at. */
+        LogStream open(Namespace namespace) {
+            return namespace.open(name).join();
+        }
+    }
+
+    /** How a stream is made, as far as the command line says. */
+    static final class CreateOptions {
+        @Option(
+                names = "--replication",
+                paramLabel = "E/Qw/Qa",
+                description = "bookies, copies, acknowledgements (default as 'stream defaults' prints)")
+        private @Nullable Replication replication;
+
+        @Option(
+                names = "--segment-size",
+                paramLabel = "SIZE",
+                description = "a segment of this size is followed by a new one (default likewise)")
+        private @Nullable DataSize segmentSize;
+
+        @Mixin
+        private final RetentionOptions retention = new RetentionOptions();
+
+        /** {@code defaults} with what was asked for; a usage error if that cannot be. */
+        StreamConfig over(StreamConfig defaults) {
+            return CommandFailure.checkUsage(() -> {
+                StreamConfig config = retention.over(defaults);
+                config = replication == null ? config : config.withReplication(replication);
+                return segmentSize == null ? config : config.withSegmentSizeMax(segmentSize);
+            });
+        }
+
+        LogStream create(Namespace namespace, String name) {
+            return namespace.create(name, over(namespace.defaults().join())).join();
+        }
+
+        /** Fails if a setting that was given differs from that of the existing stream. */
+        void requireSame(Namespace namespace, String name) {
+            if (replication == null && segmentSize == null && retention.isEmpty()) {
+                return;
+            }
+            StreamConfig config = namespace.describe(name).join().config();
+            if (!over(config).equals(config)) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "stream %s exists with other settings (replication %s, segment size %s, retention %s); leave out the options that differ, or change the stream with 'daybook stream configure'"
+                                .formatted(
+                                        name,
+                                        config.replication(),
+                                        config.segmentSizeMax(),
+                                        RetentionOptions.text(config.retention())));
+            }
+        }
+
+        /** Makes the stream unless there is one of that name. */
+        void createIfMissing(Namespace namespace, String name) {
+            try {
+                create(namespace, name);
+            } catch (CompletionException e) {
+                if (!(Futures.cause(e) instanceof StreamException.AlreadyExists)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    @Command(
+            name = "create",
+            description = "Makes an empty stream.",
+            footer = {"", "Example: daybook stream create orders --replication 3/3/2"})
+    static final class Create extends OnStream {
+        @Mixin
+        private final CreateOptions options = new CreateOptions();
+
+        @Override
+        protected void check() {
+            super.check();
+            options.over(StreamConfig.DEFAULT);
+        }
+
+        @Override
+        int run(Namespace namespace) {
+            print(options.create(namespace, name()).describe().join(), output.json());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "Prints the names of all streams.",
+            footer = {"", "Example: daybook stream list --prefix orders/ -o json"})
+    static final class ListAll extends Base {
+        private static final int PAGE = 10_000;
+
+        @Option(names = "--prefix", paramLabel = "TEXT", description = "only names that start with it")
+        private String prefix = "";
+
+        @Option(names = "--after", paramLabel = "NAME", description = "only names that come after this one")
+        private String after = "";
+
+        @Option(names = "--limit", paramLabel = "N", description = "at most so many")
+        private long limit = Long.MAX_VALUE;
+
+        @Override
+        protected void check() {
+            super.check();
+            if (limit < 1) {
+                throw new CommandFailure(ExitCode.USAGE, "--limit %d lists nothing; give 1 or more".formatted(limit));
+            }
+        }
+
+        @Override
+        int run(Namespace namespace) {
+            BufferedOutput out = new BufferedOutput(System.out);
+            String last = after;
+            long left = limit;
+            while (left > 0) {
+                int most = (int) Math.min(PAGE, left);
+                List<String> page = namespace.list(prefix, last, most).join();
+                for (String name : page) {
+                    out.line(output.json() ? JsonOutput.line(Map.of("name", name)) : name);
+                    last = name;
+                }
+                left = page.size() < most ? 0 : left - most;
+            }
+            out.flush();
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "info",
+            description = "Prints what is known of a stream: owner, offsets, segments.",
+            footer = {"", "Example: daybook stream info orders"})
+    static final class Info extends OnStream {
+        @Override
+        int run(Namespace namespace) {
+            print(namespace.describe(name()).join(), output.json());
+            return ExitCode.OK;
+        }
+    }
+
+    public static void print(StreamInfo info, boolean json) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", info.name());
+        fields.put("id", info.id().toString());
+        fields.put("head", info.head());
+        fields.put("tail", info.tail());
+        fields.put("replication", info.config().replication().toString());
+        fields.put("retention", RetentionOptions.text(info.config().retention()));
+        fields.put("epoch", info.epoch());
+        fields.put("owner", info.owner() == null ? "none" : info.owner().toString());
+        fields.put("sealed", info.sealed());
+        fields.put("created", Instant.ofEpochMilli(info.createdMillis()).toString());
+        Table table = new Table("segment", "ledger", "state", "start", "end", "bytes");
+        List<Object> segments = new ArrayList<>();
+        for (StreamInfo.Segment segment : info.segments()) {
+            Map<String, Object> one = new LinkedHashMap<>();
+            one.put("sequence", segment.sequence());
+            one.put("ledger", segment.ledger());
+            one.put("state", segment.state());
+            one.put("start", segment.startOffset());
+            one.put("end", segment.endOffset());
+            one.put("bytes", segment.bytes());
+            segments.add(one);
+            table.row(one.values().toArray());
+        }
+        if (json) {
+            fields.put("segments", segments);
+        }
+        print(fields, json);
+        if (!json && !segments.isEmpty()) {
+            System.out.println();
+            table.print(System.out, false);
+        }
+    }
+
+    public static void print(Map<String, Object> fields, boolean json) {
+        if (json) {
+            System.out.println(JsonOutput.line(fields));
+        } else {
+            fields.forEach((name, value) -> System.out.printf("%-12s %s%n", name, value));
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description = "Deletes a stream: its name is free at once, its writer is fenced.",
+            footer = {"", "Example: daybook stream delete numbers --yes"})
+    static final class Delete extends OnStream {
+        @Mixin
+        private final ConfirmOptions confirm = new ConfirmOptions();
+
+        @Override
+        int run(Namespace namespace) {
+            LogStream stream = open(namespace);
+            StreamInfo info = stream.describe().join();
+            String what = "stream %s (%d records)".formatted(name(), info.recordCount());
+            boolean proceed = confirm.proceed("delete " + what);
+            if (proceed) {
+                stream.delete().join();
+                System.err.println("deleted " + what);
+            }
+            output.deleted("stream", name(), proceed);
+            return ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamInfo;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook stream config}: how a stream is kept. */
+@Command(
+        name = "config",
+        aliases = "configure",
+        description =
+                "Changes how a stream is kept, as far as options say so, and prints it. A writer notices when it is opened.",
+        footer = {"", "Example: daybook stream config numbers --retention-age 7d"})
+final class StreamConfigure extends StreamCommand.OnStream {
+    @Mixin
+    private final RetentionOptions retention = new RetentionOptions();
+
+    @Option(
+            names = "--segment-size",
+            paramLabel = "SIZE",
+            description = "a segment of this size is followed by a new one")
+    private @Nullable DataSize segmentSize;
+
+    @Option(names = "--segment-age", paramLabel = "TIME", description = "so is a segment of this age that has records")
+    private @Nullable Duration segmentAge;
+
+    @Override
+    protected void check() {
+        super.check();
+        CommandFailure.checkUsage(() -> over(StreamConfig.DEFAULT));
+    }
+
+    private StreamConfig over(StreamConfig config) {
+        StreamConfig next = retention.over(config);
+        next = segmentSize == null ? next : next.withSegmentSizeMax(segmentSize);
+        return segmentAge == null ? next : next.withSegmentAgeMax(segmentAge);
+    }
+
+    @Override
+    int run(Namespace namespace) {
+        boolean asks = retention.isEmpty() && segmentSize == null && segmentAge == null;
+        StreamInfo info = (asks ? namespace.describe(name()) : namespace.configure(name(), this::over)).join();
+        StreamCommand.print(info, output.json());
+        return ExitCode.OK;
+    }
+}

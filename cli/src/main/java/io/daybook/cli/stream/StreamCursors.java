@@ -1,0 +1,165 @@
+package io.daybook.cli.stream;
+
+import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.CommandGroup;
+import io.daybook.cli.support.ConfirmOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamCursor;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook stream cursor …}: the durable offsets of consumers. */
+@Command(
+        name = "cursor",
+        description = "Cursors: named, durable consumer offsets.",
+        subcommands = {StreamCursors.ListAll.class, StreamCursors.Set.class, StreamCursors.Delete.class})
+final class StreamCursors extends CommandGroup {
+    private static final Duration NOTICE_DELAY = Duration.ofSeconds(5);
+
+    /** Acquires a cursor. Waits for the lease of a dead holder to expire, but fails if the holder is alive. */
+    static StreamCursor acquire(LogStream stream, String name, CursorOptions options) throws InterruptedException {
+        CompletableFuture<StreamCursor> acquired = stream.openCursor(name, options);
+        if (!completesWithin(acquired, NOTICE_DELAY)) {
+            System.err.printf("waiting for cursor %s to be released, or for its lease to expire%n", name);
+            if (!completesWithin(acquired, options.lease()) && acquired.cancel(false)) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "cursor %s of stream %s is held by a running consumer; stop it, or add --take-over"
+                                .formatted(name, stream.name()));
+            }
+        }
+        return acquired.join();
+    }
+
+    private static boolean completesWithin(CompletableFuture<?> future, Duration timeout) throws InterruptedException {
+        try {
+            future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return true;
+        } catch (ExecutionException failed) {
+            return true;
+        } catch (TimeoutException pending) {
+            return false;
+        }
+    }
+
+    /** Commands about one cursor. */
+    abstract static class OnCursor extends StreamCommand.OnStream {
+        @Parameters(index = "1", paramLabel = "CURSOR", description = "the cursor's name")
+        private String cursor = "";
+
+        String cursor() {
+            return cursor;
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "Prints the cursors of a stream, and how far they are behind its tail.",
+            footer = {"", "Example: daybook stream cursor list numbers"})
+    static final class ListAll extends StreamCommand.OnStream {
+        @Override
+        int run(Namespace namespace) {
+            LogStream stream = open(namespace);
+            long tail = stream.tail().join();
+            Table table = new Table("cursor", "offset", "behind", "holder", "updated");
+            for (CursorInfo cursor : stream.cursors().join()) {
+                Map<String, Object> row = new LinkedHashMap<>();
+                row.put("cursor", cursor.name());
+                row.put("offset", cursor.offset());
+                row.put("behind", Math.max(0, tail - cursor.offset()));
+                row.put("holder", cursor.holder().isEmpty() ? "none" : cursor.holder());
+                row.put("updated", Instant.ofEpochMilli(cursor.updatedMillis()).toString());
+                if (output.json()) {
+                    System.out.println(JsonOutput.line(row));
+                } else {
+                    table.row(row.values().toArray());
+                }
+            }
+            if (!output.json()) {
+                table.print(System.out, false);
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = "Moves a cursor to an offset, also backwards, and creates it if necessary.",
+            footer = {"", "Example: daybook stream cursor set numbers reports 1000"})
+    static final class Set extends OnCursor {
+        @Parameters(index = "2", paramLabel = "OFFSET", description = "the offset of the next record to consume")
+        private long offset;
+
+        @Option(names = "--take-over", description = "take the cursor even if a consumer holds it")
+        private boolean takeOver;
+
+        @Override
+        protected void check() {
+            super.check();
+            if (offset < 0) {
+                throw new CommandFailure(ExitCode.USAGE, "an offset is 0 or more, not %d".formatted(offset));
+            }
+        }
+
+        @Override
+        int run(Namespace namespace) throws InterruptedException {
+            LogStream stream = open(namespace);
+            long tail = stream.tail().join();
+            if (offset > tail) {
+                throw new CommandFailure(
+                        ExitCode.NOT_FOUND,
+                        "stream %s has no offset %d: its tail is at %d".formatted(name(), offset, tail));
+            }
+            StreamCursor cursor = acquire(stream, cursor(), CursorOptions.DEFAULT.withTakeOver(takeOver));
+            cursor.reset(offset).join();
+            cursor.release().join();
+            long head = stream.describe().join().head();
+            if (offset < head) {
+                System.err.printf(
+                        "warning: offset %d of stream %s is truncated, so reading from this cursor fails; the oldest offset is %d%n",
+                        offset, name(), head);
+            }
+            if (output.json()) {
+                System.out.println(JsonOutput.line(Map.of("cursor", cursor(), "offset", offset)));
+            } else {
+                System.err.println("cursor %s of stream %s stands at offset %d".formatted(cursor(), name(), offset));
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description = "Deletes a cursor.",
+            footer = {"", "Example: daybook stream cursor delete numbers reports --yes"})
+    static final class Delete extends OnCursor {
+        @Mixin
+        private final ConfirmOptions confirm = new ConfirmOptions();
+
+        @Override
+        int run(Namespace namespace) {
+            boolean proceed = confirm.proceed("delete cursor %s of stream %s".formatted(cursor(), name()));
+            if (proceed && !namespace.deleteCursor(name(), cursor()).join()) {
+                throw new CommandFailure(ExitCode.NOT_FOUND, "stream %s has no cursor %s".formatted(name(), cursor()));
+            }
+            output.deleted("cursor", cursor(), proceed);
+            return ExitCode.OK;
+        }
+    }
+}

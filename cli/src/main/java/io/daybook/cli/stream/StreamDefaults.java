@@ -1,0 +1,41 @@
+package io.daybook.cli.stream;
+
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.StreamConfig;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code daybook stream defaults}: how the streams of a namespace are made. */
+@Command(
+        name = "defaults",
+        description =
+                "Changes how streams are made unless 'create' says otherwise, as far as options say so, and prints it.",
+        footer = {"", "Example: daybook stream defaults --retention-age 7d"})
+final class StreamDefaults extends StreamCommand.Base {
+    @Mixin
+    private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
+
+    @Override
+    protected void check() {
+        super.check();
+        options.over(StreamConfig.DEFAULT);
+    }
+
+    @Override
+    int run(Namespace namespace) {
+        StreamConfig before = namespace.defaults().join();
+        StreamConfig after = options.over(before);
+        if (!after.equals(before)) {
+            namespace.setDefaults(after).join();
+        }
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("replication", after.replication().toString());
+        fields.put("segmentSize", after.segmentSizeMax().toString());
+        fields.put("retention", RetentionOptions.text(after.retention()));
+        StreamCommand.print(fields, output.json());
+        return ExitCode.OK;
+    }
+}

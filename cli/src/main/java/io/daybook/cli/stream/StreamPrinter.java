@@ -1,0 +1,195 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.error.Advice;
+import io.daybook.base.exec.Futures;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.output.BufferedOutput;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** A command that prints the records of a stream, and optionally commits them to a cursor. */
+abstract class StreamPrinter extends StreamCommand.OnStream {
+    private static final long RETRY_BACKOFF_MILLIS = 500;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORM",
+            description =
+                    "text (default): one value per line; ndjson: one record per line, as in the HTTP API; json: one record per line, with text values; base64: one encoded value per line; raw: values without separators")
+    private @Nullable RecordEncoding form;
+
+    @Option(
+            names = {"-n", "--last"},
+            paramLabel = "N",
+            description = "start N records before the tail")
+    private @Nullable Long last;
+
+    @Option(
+            names = "--cursor",
+            paramLabel = "CURSOR",
+            description =
+                    "resume at this cursor, and commit the records that have been printed; a new cursor is created at the start position")
+    private @Nullable String cursorName;
+
+    @Option(names = "--take-over", description = "take the cursor even if another consumer holds it")
+    private boolean takeOver;
+
+    private final BufferedOutput out = new BufferedOutput(System.out);
+    private @Nullable StartPosition start;
+    private @Nullable LogStream stream;
+    private @Nullable ConsumedCursor cursor;
+
+    /** Returns the value of {@code --from}, if it was given. */
+    abstract @Nullable ReadPosition from();
+
+    abstract StartPosition defaultStart();
+
+    /** Prints records from {@code start} on. */
+    abstract void print(Namespace namespace, StartPosition start);
+
+    @Override
+    protected void check() {
+        super.check();
+        ReadPosition from = from();
+        if (last != null && from != null) {
+            throw new CommandFailure(ExitCode.USAGE, "--last and --from both set the start position; keep one");
+        }
+        if (last != null && last < 0) {
+            throw new CommandFailure(ExitCode.USAGE, "--last is %d; give 0 or more".formatted(last));
+        }
+        if (takeOver && cursorName == null) {
+            throw new CommandFailure(ExitCode.USAGE, "--take-over applies to a cursor; add --cursor NAME");
+        }
+        if (output.json() && form != null && !form.isJson()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--format %s and --output json contradict each other; keep one"
+                            .formatted(form.name().toLowerCase(Locale.ROOT)));
+        }
+        start = from != null ? from.start() : last != null ? StartPosition.last(last) : null;
+    }
+
+    @Override
+    final void prepare(Connection connection) {
+        ReadPosition from = from();
+        if (from != null) {
+            start = from.corrected(connection).start();
+        }
+    }
+
+    @Override
+    final int run(Namespace namespace) throws InterruptedException {
+        StartPosition position = Objects.requireNonNullElse(start, defaultStart());
+        String name = cursorName;
+        if (name == null) {
+            print(namespace, position);
+            return ExitCode.OK;
+        }
+        LogStream found = stream(namespace);
+        boolean startOverridden = start != null
+                && found.cursors().join().stream().anyMatch(each -> each.name().equals(name));
+        CursorOptions options = CursorOptions.DEFAULT.withTakeOver(takeOver).withStart(position);
+        try (ConsumedCursor consumed = new ConsumedCursor(StreamCursors.acquire(found, name, options))) {
+            consumed.stopOnExit();
+            cursor = consumed;
+            if (startOverridden) {
+                System.err.printf(
+                        "resuming cursor %s at offset %d; the start position applies only to a new cursor%n",
+                        name, consumed.offset());
+            }
+            print(namespace, StartPosition.offset(consumed.offset()));
+        }
+        return ExitCode.OK;
+    }
+
+    /** Returns the first stream that the name resolved to: an offset means nothing in a later stream of that name. */
+    final LogStream stream(Namespace namespace) {
+        if (stream == null) {
+            stream = open(namespace);
+        }
+        return stream;
+    }
+
+    /** Waits for a read of {@code reader}, prints and flushes its records, and commits them if there is a cursor. */
+    final Records printNext(StreamReader reader, CompletableFuture<Records> read) {
+        ConsumedCursor consumed = cursor;
+        if (consumed == null) {
+            Records records = read.join();
+            write(records);
+            return records;
+        }
+        Records records = consumed.await(read);
+        consumed.printAndCommit(() -> write(records), reader.offset());
+        return records;
+    }
+
+    private void write(Records records) {
+        RecordEncoding chosen = form != null ? form : output.json() ? RecordEncoding.JSON : RecordEncoding.TEXT;
+        records.forEach(record -> chosen.print(out, record));
+        out.flush();
+    }
+
+    /** Prints records until the stream is sealed, and waits while the cluster is unavailable. */
+    final void follow(Namespace namespace, StartPosition from) {
+        StartPosition position = from;
+        boolean disconnected = false;
+        StreamReader reader = null;
+        try {
+            while (true) {
+                try {
+                    if (reader == null) {
+                        reader = stream(namespace).openReader(position).join();
+                    } else if (disconnected) {
+                        stream(namespace).tail().join();
+                    }
+                    if (disconnected) {
+                        disconnected = false;
+                        System.err.println("the cluster answers again; going on at offset " + reader.offset());
+                    }
+                    position = StartPosition.offset(reader.offset());
+                    if (printNext(reader, reader.next()).endOfStream()) {
+                        return;
+                    }
+                } catch (CompletionException e) {
+                    if (!(Futures.cause(e) instanceof StreamException problem) || !isTransient(problem.advice())) {
+                        throw e;
+                    }
+                    // A reader is kept if possible: a new one cannot tell that the metadata was restored meanwhile.
+                    if (reader != null && problem.advice() != Advice.RETRY) {
+                        reader.close();
+                        reader = null;
+                    }
+                    if (!disconnected) {
+                        disconnected = true;
+                        System.err.println(problem.getMessage() + "; waiting for it to come back");
+                    }
+                    new CompletableFuture<@Nullable Void>()
+                            .completeOnTimeout(null, RETRY_BACKOFF_MILLIS, TimeUnit.MILLISECONDS)
+                            .join();
+                }
+            }
+        } finally {
+            if (reader != null) {
+                reader.close();
+            }
+        }
+    }
+
+    private static boolean isTransient(Advice advice) {
+        return advice == Advice.RETRY || advice == Advice.RETRY_ELSEWHERE || advice == Advice.REOPEN;
+    }
+}

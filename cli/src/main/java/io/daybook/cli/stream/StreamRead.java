@@ -1,0 +1,113 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code daybook stream read}: prints the records up to the current tail. */
+@Command(
+        name = "read",
+        description = "Prints the records of a stream up to its current tail, one per line.",
+        footer = {
+            "",
+            "Example: daybook stream read numbers --from 1000 --count 10",
+            "         daybook stream read numbers --from -10m --format json",
+            "         daybook stream read orders --cursor billing --count 100 --format ndjson"
+        })
+final class StreamRead extends StreamPrinter {
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+
+    @Option(
+            names = {"--from", "--at"},
+            paramLabel = "POSITION",
+            description = Positions.SYNTAX + " (default head)")
+    private @Nullable ReadPosition from;
+
+    @Option(
+            names = {"--count", "--limit"},
+            paramLabel = "N",
+            description = "stop after N records")
+    private @Nullable Long count;
+
+    @Option(names = "--follow", description = "continue with new records, as 'tail' does")
+    private boolean follow;
+
+    @Override
+    protected void check() {
+        super.check();
+        if (count != null && count < 0) {
+            throw new CommandFailure(ExitCode.USAGE, "--count is %d; give 0 or more".formatted(count));
+        }
+        if (count != null && follow) {
+            throw new CommandFailure(ExitCode.USAGE, "--count and --follow contradict each other; keep one");
+        }
+    }
+
+    @Override
+    @Nullable
+    ReadPosition from() {
+        return from;
+    }
+
+    @Override
+    StartPosition defaultStart() {
+        return StartPosition.head();
+    }
+
+    @Override
+    void print(Namespace namespace, StartPosition start) {
+        if (follow) {
+            follow(namespace, start);
+            return;
+        }
+        LogStream stream = stream(namespace);
+        long tail;
+        try {
+            tail = stream.tail().join();
+        } catch (CompletionException unknownTail) {
+            // The last segment is unreadable, but those before it may be intact.
+            if (Futures.cause(unknownTail) instanceof StreamException.Unavailable
+                    && printBeforeFailure(stream, start, unknownTail)) {
+                return;
+            }
+            throw unknownTail;
+        }
+        printUpTo(stream, start, tail, true);
+    }
+
+    /** Prints what is readable without knowing the tail. Returns whether that was all that --count asked for. */
+    private boolean printBeforeFailure(LogStream stream, StartPosition start, CompletionException unknownTail) {
+        try {
+            return printUpTo(stream, start, Long.MAX_VALUE, false);
+        } catch (CompletionException unreadable) {
+            unknownTail.addSuppressed(unreadable);
+            return false;
+        }
+    }
+
+    /** Returns false if no record arrived in time and {@code keepWaiting} is false. */
+    private boolean printUpTo(LogStream stream, StartPosition start, long tail, boolean keepWaiting) {
+        try (StreamReader reader = stream.openReader(start).join()) {
+            long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;
+            while (reader.offset() < end) {
+                int most = (int) Math.min(10_000, end - reader.offset());
+                Records records = printNext(reader, reader.next(most, 4 << 20, READ_TIMEOUT));
+                if (records.isEmpty() && !keepWaiting) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+}

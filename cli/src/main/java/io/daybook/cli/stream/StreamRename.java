@@ -1,0 +1,25 @@
+package io.daybook.cli.stream;
+
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook stream rename}: another name for the same records. */
+@Command(
+        name = "rename",
+        description = "Gives a stream another name; whoever has it open notices nothing.",
+        footer = {"", "Example: daybook stream rename numbers figures"})
+final class StreamRename extends StreamCommand.OnStream {
+    @Parameters(index = "1", paramLabel = "NEW", description = "its new name")
+    private String next = "";
+
+    @Override
+    int run(Namespace namespace) {
+        LogStream stream = open(namespace);
+        stream.rename(next).join();
+        StreamCommand.print(stream.describe().join(), output.json());
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,60 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.cli.support.DryRunOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamInfo;
+import java.util.OptionalLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code daybook stream truncate}: lets old records go. */
+@Command(
+        name = "truncate",
+        description = "Deletes the records before a position; their disk space follows segment by segment.",
+        footer = {
+            "",
+            "Example: daybook stream truncate numbers --before 1000",
+            "         daybook stream truncate numbers --before -7d"
+        })
+final class StreamTruncate extends StreamCommand.OnStream {
+    @Option(names = "--before", required = true, paramLabel = "POSITION", description = Positions.SYNTAX)
+    private StartPosition before = StartPosition.head();
+
+    @Mixin
+    private final DryRunOptions confirm = new DryRunOptions();
+
+    @Override
+    int run(Namespace namespace) {
+        LogStream stream = open(namespace);
+        StreamInfo now = stream.describe().join();
+        if (confirm.dryRun()) {
+            checkPosition(stream, before, throughProxy(), SystemClock.INSTANCE.millis());
+        }
+        if (confirm.proceed("delete records of stream %s, which has offsets %d to %d, before %s"
+                .formatted(name(), now.head(), now.tail(), Positions.text(before)))) {
+            now = stream.truncate(before).join();
+        }
+        StreamCommand.print(now, output.json());
+        return ExitCode.OK;
+    }
+
+    /** Fails as a truncation to {@code before} would, and deletes nothing. */
+    static void checkPosition(LogStream stream, StartPosition before, boolean throughProxy, long localMillis) {
+        if (before.kind() != StartPosition.Kind.TIME) {
+            stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
+                    .join()
+                    .close();
+        } else {
+            // An old proxy would truncate, so a proxy is asked about a time before all records.
+            stream.truncationOffset(throughProxy ? 0 : before.value(), OptionalLong.of(localMillis))
+                    .join();
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.daybook.cli.support;
+
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Ends a command: one sentence for the user and the exit code. */
+public final class CommandFailure extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final int exitCode;
+    private final boolean quiet;
+
+    public CommandFailure(int exitCode, String sentence) {
+        this(exitCode, sentence, null);
+    }
+
+    public CommandFailure(int exitCode, String sentence, @Nullable Throwable cause) {
+        this(exitCode, sentence, cause, false);
+    }
+
+    private CommandFailure(int exitCode, String sentence, @Nullable Throwable cause, boolean quiet) {
+        super(sentence, cause);
+        this.exitCode = exitCode;
+        this.quiet = quiet;
+    }
+
+    /** An end that the user need not be told of. */
+    public static CommandFailure quiet(int exitCode, String sentence) {
+        return new CommandFailure(exitCode, sentence, null, true);
+    }
+
+    /** Builds a value from command-line arguments, and turns an {@link IllegalArgumentException} into a usage error. */
+    public static <T> T checkUsage(Supplier<T> value) {
+        try {
+            return value.get();
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
+        }
+    }
+
+    public boolean quiet() {
+        return quiet;
+    }
+
+    public int exitCode() {
+        return exitCode;
+    }
+}

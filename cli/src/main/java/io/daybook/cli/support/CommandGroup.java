@@ -1,0 +1,21 @@
+package io.daybook.cli.support;
+
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** A command that does nothing itself but holds others. */
+public abstract class CommandGroup implements Runnable {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it before it calls run
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(
+                spec.commandLine(),
+                "'" + spec.qualifiedName() + "' needs a command: "
+                        + String.join(", ", spec.subcommands().keySet()));
+    }
+}

@@ -1,0 +1,22 @@
+package io.daybook.cli.support;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.IVersionProvider;
+
+/** Says which Daybook this is, as the build wrote it into the jar's manifest. */
+public final class ProgramInfo implements IVersionProvider {
+
+    /** The main class, for commands that start this program as a child process. */
+    public static final String MAIN_CLASS = "io.daybook.cli.Main";
+
+    /** Returns the version from the manifest of the jar, or null if the program does not run from a jar. */
+    public static @Nullable String version() {
+        return ProgramInfo.class.getPackage().getImplementationVersion();
+    }
+
+    @Override
+    public String[] getVersion() {
+        return new String[] {"daybook " + Objects.requireNonNullElse(version(), "(not packaged)")};
+    }
+}

@@ -1,0 +1,285 @@
+package io.daybook.cli.tls;
+
+import io.daybook.base.error.FileReason;
+import io.daybook.base.seam.SecureEntropy;
+import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.PeerName;
+import io.daybook.base.tls.TlsConfig;
+import io.daybook.base.tls.TlsCredentials;
+import io.daybook.bookie.disk.Directories;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Date;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.X500NameBuilder;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x500.style.IETFUtils;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/**
+ * A private authority that makes the certificates of one cluster: a folder with its own certificate and key, and one file with certificate and key for each
+ * peer. Nothing that exists is overwritten; only the owner can read any of it.
+ */
+final class CertificateAuthority {
+    private static final Duration OWN_LIFE = Duration.ofDays(3650);
+    private static final Duration SKEW = Duration.ofHours(1); // clocks of other machines may be behind
+    private static final String CURVE = "secp256r1";
+    private static final String SIGNATURE = "SHA256withECDSA";
+    private static final Set<String> OF_SERVERS = Set.of(PeerName.BOOKIE, PeerName.PROXY);
+
+    private final Path folder;
+    private final String cluster;
+    private final PrivateKey key;
+    private final X509Certificate certificate;
+
+    private CertificateAuthority(Path folder, String cluster, PrivateKey key, X509Certificate certificate) {
+        this.folder = folder;
+        this.cluster = cluster;
+        this.key = key;
+        this.certificate = certificate;
+    }
+
+    /** What was made for one peer. */
+    record Issued(PeerName peer, Path file, Instant until) {}
+
+    /** The authority in {@code folder}, which is made if there is none. */
+    static CertificateAuthority openOrMake(Path folder, String cluster) {
+        try {
+            Directories.make(
+                    folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            return Files.exists(keyOf(folder)) || Files.exists(certificateOf(folder))
+                    ? open(folder, cluster)
+                    : make(folder, cluster);
+        } catch (IOException unusable) {
+            throw failed(folder, unusable);
+        }
+    }
+
+    private static CertificateAuthority open(Path folder, String cluster) {
+        TlsCredentials own = TlsCredentials.load(
+                new TlsConfig(certificateOf(folder), keyOf(folder), certificateOf(folder), null, false));
+        X509Certificate certificate = own.chain().get(0);
+        String its = organisation(certificate);
+        if (!its.equals(cluster)) {
+            throw new CommandFailure(
+                    ExitCode.CONFLICT,
+                    "the authority in %s is that of cluster '%s'; say --cluster %s, or name another folder"
+                            .formatted(folder, its, its));
+        }
+        return new CertificateAuthority(folder, cluster, Objects.requireNonNull(own.key()), certificate);
+    }
+
+    private static String organisation(X509Certificate certificate) {
+        try {
+            X500Name subject = new JcaX509CertificateHolder(certificate).getSubject();
+            return subject.getRDNs(BCStyle.O).length == 0
+                    ? ""
+                    : IETFUtils.valueToString(
+                            subject.getRDNs(BCStyle.O)[0].getFirst().getValue());
+        } catch (GeneralSecurityException unreadable) {
+            throw new IllegalStateException(unreadable); // Java has read it already
+        }
+    }
+
+    private static CertificateAuthority make(Path folder, String cluster) throws IOException {
+        KeyPair pair = newPair();
+        X500Name name = new X500NameBuilder()
+                .addRDN(BCStyle.O, cluster)
+                .addRDN(BCStyle.CN, "Daybook authority")
+                .build();
+        Instant now = now();
+        try {
+            var builder = new JcaX509v3CertificateBuilder(
+                    name, serial(), Date.from(now.minus(SKEW)), Date.from(now.plus(OWN_LIFE)), name, pair.getPublic());
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
+            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            builder.addExtension(
+                    Extension.subjectKeyIdentifier,
+                    false,
+                    new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
+            X509Certificate certificate = signed(builder, pair.getPrivate());
+            write(keyOf(folder), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
+            write(certificateOf(folder), pem("CERTIFICATE", certificate.getEncoded()));
+            return new CertificateAuthority(folder, cluster, pair.getPrivate(), certificate);
+        } catch (GeneralSecurityException refused) {
+            throw new IllegalStateException("this Java cannot make certificates", refused);
+        }
+    }
+
+    /** Where an authority keeps the certificate that peers must trust. */
+    static Path certificateOf(Path folder) {
+        return folder.resolve("authority.pem");
+    }
+
+    /** Where it keeps key and certificate of {@code peer}, once they are made. */
+    static Path fileOf(Path folder, PeerName peer) {
+        // ':' stands in ids that are addresses, and not in names of files everywhere
+        return folder.resolve("%s-%s.pem".formatted(peer.kind(), peer.name().replace(':', '_')));
+    }
+
+    /**
+     * Makes key and certificate of one peer.
+     *
+     * @param kind {@link PeerName#BOOKIE} or another
+     * @param hosts names and addresses under which the peer is reached
+     */
+    Issued issue(String kind, String name, List<String> hosts, Duration life) {
+        PeerName peer = new PeerName(cluster, kind, name);
+        Path file = fileOf(folder, peer);
+        if (Files.exists(file)) {
+            throw exists(file);
+        }
+        Instant now = now();
+        Instant until = earlier(now.plus(life), certificate.getNotAfter().toInstant());
+        try {
+            KeyPair pair = newPair();
+            X509Certificate made = certify(peer, hosts, pair, now, until);
+            write(file, pem("PRIVATE KEY", pair.getPrivate().getEncoded()) + pem("CERTIFICATE", made.getEncoded()));
+        } catch (IOException unwritable) {
+            throw failed(file, unwritable);
+        } catch (GeneralSecurityException refused) {
+            throw new IllegalStateException("this Java cannot make certificates", refused);
+        }
+        return new Issued(peer, file, until);
+    }
+
+    private X509Certificate certify(PeerName peer, List<String> hosts, KeyPair pair, Instant now, Instant until)
+            throws IOException, GeneralSecurityException {
+        X500Name subject = new X500NameBuilder()
+                .addRDN(BCStyle.O, cluster)
+                .addRDN(BCStyle.CN, peer.toString())
+                .build();
+        var builder = new JcaX509v3CertificateBuilder(
+                new JcaX509CertificateHolder(certificate).getSubject(),
+                serial(),
+                Date.from(now.minus(SKEW)),
+                Date.from(until),
+                subject,
+                pair.getPublic());
+        List<GeneralName> names = new ArrayList<>();
+        names.add(new GeneralName(GeneralName.uniformResourceIdentifier, peer.uri()));
+        for (String host : hosts) {
+            boolean address = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
+            names.add(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));
+        }
+        KeyPurposeId[] purposes = OF_SERVERS.contains(peer.kind())
+                ? new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth}
+                : new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth};
+        JcaX509ExtensionUtils keys = new JcaX509ExtensionUtils();
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+        builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+        builder.addExtension(
+                Extension.subjectAlternativeName, false, new GeneralNames(names.toArray(GeneralName[]::new)));
+        builder.addExtension(Extension.subjectKeyIdentifier, false, keys.createSubjectKeyIdentifier(pair.getPublic()));
+        builder.addExtension(Extension.authorityKeyIdentifier, false, keys.createAuthorityKeyIdentifier(certificate));
+        return signed(builder, key);
+    }
+
+    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, PrivateKey by)
+            throws GeneralSecurityException {
+        try {
+            return new JcaX509CertificateConverter()
+                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(by)));
+        } catch (OperatorCreationException refused) {
+            throw new GeneralSecurityException(refused);
+        }
+    }
+
+    private static KeyPair newPair() {
+        try {
+            KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+            generator.initialize(new ECGenParameterSpec(CURVE));
+            return generator.generateKeyPair();
+        } catch (GeneralSecurityException missing) {
+            throw new IllegalStateException("this Java knows no elliptic curves", missing);
+        }
+    }
+
+    /** Positive, and never the same twice. */
+    private static BigInteger serial() {
+        SecureEntropy entropy = new SecureEntropy();
+        return BigInteger.valueOf(entropy.nextLong() >>> 1)
+                .shiftLeft(63)
+                .add(BigInteger.valueOf(entropy.nextLong() >>> 1))
+                .add(BigInteger.ONE);
+    }
+
+    private static Instant now() {
+        return Instant.ofEpochMilli(SystemClock.INSTANCE.millis());
+    }
+
+    private static Instant earlier(Instant one, Instant other) {
+        return one.isBefore(other) ? one : other;
+    }
+
+    private static Path keyOf(Path folder) {
+        return folder.resolve("authority-key.pem");
+    }
+
+    private static String pem(String what, byte[] encoded) {
+        String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(encoded);
+        return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(what, text, what);
+    }
+
+    private static void write(Path file, String text) throws IOException {
+        var onlyOurs = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        try (var out =
+                Files.newByteChannel(file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), onlyOurs)) {
+            var bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
+            while (bytes.hasRemaining()) {
+                out.write(bytes);
+            }
+        } catch (FileAlreadyExistsException there) {
+            throw exists(file);
+        }
+    }
+
+    private static CommandFailure exists(Path file) {
+        return new CommandFailure(
+                ExitCode.CONFLICT,
+                "%s exists, and nothing is overwritten; move it away to have a new one made".formatted(file));
+    }
+
+    private static CommandFailure failed(Path place, IOException problem) {
+        return new CommandFailure(
+                ExitCode.FAILED,
+                "cannot write certificates at %s: %s".formatted(place, FileReason.of(problem)),
+                problem);
+    }
+}

@@ -1,0 +1,32 @@
+package io.daybook.cli.dev;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+
+class DemoRecordsTest {
+
+    @Test
+    void takesTheLinesThatStandardInputHas() throws IOException {
+        DemoRecords records =
+                DemoRecords.find(null, new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)));
+
+        assertThat(records.lines()).containsExactly(new byte[] {'o', 'n', 'e'}, new byte[] {'t', 'w', 'o'});
+    }
+
+    @Test
+    void doesNotWaitForAnInputThatNobodyWrites() throws IOException {
+        InputStream terminal = new InputStream() {
+            @Override
+            public int read() {
+                throw new AssertionError("this would wait for somebody to type");
+            }
+        };
+
+        assertThat(DemoRecords.find(null, terminal).source()).isEqualTo("a generated text");
+    }
+}

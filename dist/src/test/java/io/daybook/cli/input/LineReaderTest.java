@@ -1,0 +1,93 @@
+package io.daybook.cli.input;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.cli.support.CommandFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class LineReaderTest {
+
+    @Test
+    void givesEveryLineWithoutItsLineFeedAndCountsALastLineThatHasNone() throws IOException {
+        assertThat(lines("a\n\nbc\nd")).containsExactly("a", "", "bc", "d");
+        assertThat(lines("a\n")).containsExactly("a");
+        assertThat(lines("")).isEmpty();
+        assertThat(lines("\n")).containsExactly("");
+    }
+
+    @Test
+    void joinsWhatComesInPieces() throws IOException {
+        String text = "x".repeat(200_000) + "\nshort\n";
+
+        LineReader reader = new LineReader(inPieces(text), 1 << 20);
+
+        assertThat(reader.next()).hasSize(200_000);
+        assertThat(reader.next()).asString().isEqualTo("short");
+        assertThat(reader.next()).isNull();
+    }
+
+    @Test
+    void refusesALineOverTheLimitByNumber() throws IOException {
+        LineReader reader = new LineReader(in("ok\ntoo long\n"), 5);
+
+        assertThat(reader.next()).asString().isEqualTo("ok");
+        assertThatThrownBy(reader::next)
+                .isInstanceOf(CommandFailure.class)
+                .hasMessageContaining("line 2 is longer than 5 bytes");
+    }
+
+    /** A terminal answers each Ctrl-D with one end, and goes on afterwards. */
+    @Test
+    void endsWithTheFirstEndOfATerminal() throws IOException {
+        List<String> typed = new ArrayList<>(List.of("word", "", "typed after the end"));
+        LineReader reader = new LineReader(
+                new InputStream() {
+                    @Override
+                    public int read() {
+                        throw new UnsupportedOperationException();
+                    }
+
+                    @Override
+                    public int read(byte[] into, int offset, int length) {
+                        byte[] next = typed.remove(0).getBytes(StandardCharsets.UTF_8);
+                        System.arraycopy(next, 0, into, offset, next.length);
+                        return next.length == 0 ? -1 : next.length;
+                    }
+                },
+                100);
+
+        assertThat(reader.next()).asString().isEqualTo("word");
+        assertThat(reader.next()).isNull();
+        assertThat(reader.next()).isNull();
+        assertThat(typed).hasSize(1);
+    }
+
+    private static List<String> lines(String text) throws IOException {
+        LineReader reader = new LineReader(in(text), 100);
+        List<String> lines = new ArrayList<>();
+        for (byte[] line = reader.next(); line != null; line = reader.next()) {
+            lines.add(new String(line, StandardCharsets.UTF_8));
+        }
+        return lines;
+    }
+
+    private static InputStream in(String text) {
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static InputStream inPieces(String text) {
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)) {
+            @Override
+            public int read(byte[] into, int offset, int length) {
+                return super.read(into, offset, Math.min(length, 7));
+            }
+        };
+    }
+}

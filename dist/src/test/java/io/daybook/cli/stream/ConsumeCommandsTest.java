@@ -1,0 +1,205 @@
+package io.daybook.cli.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.Main;
+import io.daybook.cli.Ran;
+import io.daybook.cli.output.StandardOutput;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Daybook;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.CursorOptions;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Cursors and record formats of the stream commands. The sealed stream {@code s} has the records 0 to 4. */
+@Timeout(value = 2, unit = TimeUnit.MINUTES)
+@SuppressWarnings("NullAway.Init") // JUnit sets them
+class ConsumeCommandsTest {
+    private static EmbeddedBookies cluster;
+    private static String uri;
+    private static ProxyProcess proxy;
+    private static Daybook daybook;
+
+    @BeforeAll
+    static void start() {
+        cluster = EmbeddedBookies.start(3);
+        uri = cluster.uri().toString();
+        proxy = ProxyProcess.start(ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT));
+        daybook = Daybook.connect(uri);
+        feed("0\n1\n2\n3\n4\n", "append s --create").fine(1);
+        daybook.seal("s");
+    }
+
+    @AfterAll
+    static void stop() {
+        daybook.close();
+        proxy.close();
+        cluster.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void runsWithACursorPrintEachRecordOnce(boolean proxied) {
+        String name = "once-" + proxied;
+        String options = " s --cursor " + name + (proxied ? " --proxy " + proxy.address() : "");
+
+        assertThat(run("read" + options + " --limit 2").fine(0).lines()).containsExactly("0", "1");
+        assertThat(run("read" + options + " --count 1").fine(0).lines()).containsExactly("2");
+        assertThat(run("tail" + options).fine(0).lines()).containsExactly("3", "4");
+        assertThat(cursor("s", name).offset()).isEqualTo(5);
+        assertThat(cursor("s", name).holder()).isEmpty();
+    }
+
+    @Test
+    void theStartPositionAppliesOnlyToANewCursor() {
+        assertThat(run("read s --cursor late -n 3 --count 1").fine(0).lines()).containsExactly("2");
+        assertThat(run("read s --from cursor:late").fine(0).lines()).containsExactly("3", "4");
+
+        Ran resumed = run("read s --cursor late --from head").fine(1);
+        assertThat(resumed.lines()).containsExactly("3", "4");
+        assertThat(resumed.err()).contains("resuming cursor late at offset 3");
+    }
+
+    @Test
+    void tailPrintsTheLastRecords() {
+        assertThat(run("tail s -n 2").fine(0).lines()).containsExactly("3", "4");
+    }
+
+    @Test
+    void aBrokenPipeCommitsNothingAndReleasesTheCursor() {
+        PrintStream before = System.out;
+        System.setOut(new PrintStream(new StandardOutput(new OutputStream() {
+            @Override
+            public void write(int b) throws IOException {
+                throw new IOException("Broken pipe");
+            }
+        })));
+        try {
+            assertThat(Main.execute(words("read s --cursor broken"))).isEqualTo(ExitCode.OUTPUT_CLOSED);
+        } finally {
+            System.setOut(before);
+        }
+
+        assertThat(cursor("s", "broken").offset()).isZero();
+        assertThat(cursor("s", "broken").holder()).isEmpty();
+    }
+
+    @Test
+    void aSignalCommitsWhatWasPrintedAndStopsFurtherOutput() {
+        try (ConsumedCursor consumed = new ConsumedCursor(
+                daybook.async().openCursor("s", "signal", CursorOptions.DEFAULT).join())) {
+            consumed.printAndCommit(() -> {}, 3);
+            consumed.stop();
+
+            assertThat(cursor("s", "signal").offset()).isEqualTo(3);
+            assertThat(cursor("s", "signal").holder()).isEmpty();
+            assertThatThrownBy(() -> consumed.printAndCommit(() -> {}, 5)).isInstanceOf(CommandFailure.class);
+        }
+    }
+
+    @Test
+    void tailExitsWhenItsCursorIsTakenOver() {
+        feed("0\n", "append open --create").fine(1);
+        CompletableFuture<Ran> tail = CompletableFuture.supplyAsync(() -> run("tail open --cursor c --from head"));
+        await().until(() -> daybook.async().cursors("open").join().stream().anyMatch(each -> each.offset() == 1));
+
+        daybook.async().openCursor("open", "c", CursorOptions.DEFAULT.withTakeOver(true));
+
+        assertThat(tail.join().code()).isEqualTo(ExitCode.CONFLICT);
+        assertThat(tail.join().err()).contains("cursor 'c' was taken over");
+    }
+
+    @Test
+    void contradictoryOptionsAreRejected() {
+        run("read s -n 1 --from head").refused(ExitCode.USAGE, "--last", "--from");
+        run("read s --take-over").refused(ExitCode.USAGE, "--cursor");
+        run("read s --format text -o json").refused(ExitCode.USAGE, "--format text");
+        run("append s --header a").refused(ExitCode.USAGE, "NAME=VALUE");
+    }
+
+    @Test
+    void ndjsonIsTheRecordShapeOfHttp() throws Exception {
+        feed("x\n", "append shapes --create --retention-age 10m --key k --header a=1 --header a=2=3")
+                .fine(1);
+        String printed = run("read shapes --format ndjson").fine(0).text();
+        feed("\uFEFF" + printed.replace("\n", "\r\n\r\n"), "append shapes --format ndjson")
+                .fine(1);
+
+        URI records = URI.create(proxy.url() + "/v1/streams/shapes/records");
+        HttpResponse<String> page = HttpClient.newHttpClient()
+                .send(HttpRequest.newBuilder(records).build(), HttpResponse.BodyHandlers.ofString());
+        assertThat(page.body())
+                .contains("["
+                        + String.join(
+                                ",", run("read shapes --format ndjson").fine(0).lines()) + "]");
+        assertThat(run("read shapes --format json").fine(0).lines())
+                .hasSize(2)
+                .allSatisfy(line -> assertThat(line)
+                        .endsWith("\"key\":\"k\",\"headers\":[{\"name\":\"a\",\"value\":\"1\"},"
+                                + "{\"name\":\"a\",\"value\":\"2=3\"}],\"value\":\"x\"}"));
+    }
+
+    @Test
+    void jsonThatCannotBeStoredExactlyIsRejected() {
+        feed("{\"value\":\"\\ud800\"}\n", "append strict --create --format json")
+                .refused(ExitCode.REFUSED, "line 1", "surrogate");
+        feed("{\"value\":\"a\",\"valueBase64\":\"Yg==\"}\n", "append strict --format json")
+                .refused(ExitCode.REFUSED, "'value' is given twice");
+        feed("{\"value\":\"\\ud83d\\ude00\"}\n", "append strict --format json").fine(1);
+    }
+
+    @Test
+    void theCommitBenchmarkComparesBothClientsWithZooKeeper() {
+        List<String> lines = Ran.daybook("bench commit --commits 3 --rounds 1 --metadata %s --proxy %s"
+                        .formatted(uri, proxy.address())
+                        .split(" "))
+                .fine(3)
+                .lines();
+
+        assertThat(lines)
+                .extracting(line -> line.split(" ")[0])
+                .containsExactly("path", "zookeeper", "direct", "proxy");
+        assertThat(daybook.list("bench-commit")).isEmpty();
+    }
+
+    private static Ran run(String command) {
+        return feed("", command);
+    }
+
+    private static Ran feed(String input, String command) {
+        return Ran.daybook(input.getBytes(StandardCharsets.UTF_8), words(command));
+    }
+
+    private static String[] words(String command) {
+        return ("stream " + command + (command.contains("--proxy") ? "" : " --metadata " + uri)).split(" ");
+    }
+
+    private static CursorInfo cursor(String stream, String name) {
+        return daybook.async().cursors(stream).join().stream()
+                .filter(cursor -> cursor.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+}
