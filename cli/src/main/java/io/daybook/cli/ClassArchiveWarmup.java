@@ -3,7 +3,8 @@ package io.daybook.cli;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 
 /**
- * Starts a bookie and asks for it once. After a build the launcher has Java keep the classes of this run, and each later start takes them from there.
+ * A training run for class data sharing (CDS): starts a bookie and runs one command against it. After a build, the
+ * launcher stores the classes that this run loads in an archive, which speeds up later starts.
  */
 final class ClassArchiveWarmup {
 

@@ -14,7 +14,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Words of the command line as values of the libraries; a word that is none is a usage error. */
+/** Converts command-line arguments to Daybook's value types. An invalid argument is a usage error. */
 final class Converters {
     private Converters() {}
 
@@ -40,10 +40,12 @@ final class Converters {
         };
     }
 
-    /** An empty word is a variable that was never set, not the current folder. */
+    /**
+     * Rejects an empty path, which usually comes from an unset shell variable and does not mean the current directory.
+     */
     private static Path path(String word) {
         if (word.isBlank()) {
-            throw new IllegalArgumentException("the path is empty; write . for the current folder");
+            throw new IllegalArgumentException("the path is empty; use . for the current directory");
         }
         return Path.of(word);
     }
@@ -52,7 +54,7 @@ final class Converters {
         try {
             return new LedgerId(Long.parseLong(word));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("'" + word + "' is not a ledger id, a whole number from 0", e);
+            throw new IllegalArgumentException("'" + word + "' is not a ledger id; use a whole number, 0 or greater", e);
         }
     }
 

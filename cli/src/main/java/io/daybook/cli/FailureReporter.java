@@ -20,7 +20,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Turns whatever ends a command into one sentence on standard error and the documented exit code. */
+/** Reports the failure of a command as one line on standard error, and returns the documented exit code. */
 final class FailureReporter implements IParameterExceptionHandler, IExecutionExceptionHandler {
     private static final Pattern CHOICE =
             Pattern.compile("expected one of \\[(.*)] \\(case-insensitive\\) but was '(.*)'");
@@ -46,7 +46,7 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
         return ExitCode.USAGE;
     }
 
-    /** What a word that people give where none is taken is for; empty if nobody knows. */
+    /** Returns a hint for a common mistake that leads to the unexpected {@code argument}, or an empty string. */
     private static String instead(CommandLine command, String word) {
         if (word.equals("version")) {
             return "did you mean --version?";
@@ -55,25 +55,25 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
             return "did you mean --help?";
         }
         if (word.contains("://")) {
-            return "a cluster is named with --metadata " + word;
+            return "select a cluster with --metadata " + word;
         }
         if (command.getCommandName().equals("append") && !word.startsWith("-")) {
-            return "what to append comes from standard input, for example with <FILE";
+            return "the data to append is read from standard input, for example with <FILE";
         }
         return "";
     }
 
-    /** What picocli says in words of Java. */
+    /** Rewords picocli's messages that mention Java types or enum constants. */
     private static String inPlainWords(String sentence) {
         Matcher choice = CHOICE.matcher(sentence);
         String plain = choice.find()
-                ? choice.replaceFirst(Matcher.quoteReplacement("'%s' is none of %s"
+                ? choice.replaceFirst(Matcher.quoteReplacement("'%s' is not one of %s"
                         .formatted(choice.group(2), choice.group(1).toLowerCase(Locale.ROOT))))
                 : sentence;
         return plain.replace('\n', ' ')
                 .replaceFirst("^Error: ", "")
                 .replaceFirst("option option", "option")
-                .replaceFirst("is not an? (int|long)$", "is not a whole number of that size")
+                .replaceFirst("is not an? (int|long)$", "is not a whole number, or is out of range")
                 .replaceFirst("is not a double$", "is not a number");
     }
 
@@ -90,10 +90,11 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
         if (io instanceof IOException failure) {
             return end(FileReason.of(failure), ExitCode.FAILED);
         }
-        throw thrown; // a bug: show where
+        // Any other exception is a bug, so let picocli print its stack trace.
+        throw thrown;
     }
 
-    /** Runs a command, or prints its help; for what ends the printing of help too. */
+    /** Runs a command or prints its help. Also handles a failure while the help is printed, such as a closed pipe. */
     int execute(ParseResult parsed) {
         try {
             return new RunLast().execute(parsed);

@@ -9,7 +9,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code daybook help stream read} is {@code daybook stream read --help}. */
+/** {@code daybook help}: {@code daybook help stream read} prints the same as {@code daybook stream read --help}. */
 @Command(
         name = "help",
         description = "Prints the help of a command.",
@@ -20,7 +20,7 @@ final class HelpCommand implements Runnable {
     @SuppressWarnings("NullAway.Init") // picocli sets it before it calls run
     private CommandSpec spec;
 
-    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "such as stream read")
+    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "the command, such as 'stream read'")
     private List<String> words = new ArrayList<>();
 
     @Override

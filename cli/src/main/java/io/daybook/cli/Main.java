@@ -29,16 +29,14 @@ import picocli.CommandLine.Command;
 /** The entry point of {@code daybook}: parses the command line and exits with the command's code. */
 @Command(
         name = "daybook",
-        description = "Keeps log streams: replicated, durable, in order.",
+        description = "Daybook is a replicated, durable log store. This program runs its servers, and reads, writes and administers its streams and ledgers.",
         mixinStandardHelpOptions = true,
         versionProvider = ProgramInfo.class,
         synopsisSubcommandLabel = "COMMAND",
         scope = CommandLine.ScopeType.INHERIT,
         footer = {
             "",
-            "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 not found, 4 conflict or fenced, 5 unavailable or timed out,",
-            "6 refused, 7 a check found problems, 130 interrupted,",
-            "141 the reader of its output went away.",
+            "Exit codes: 0 success, 1 failure, 2 usage error, 3 not found, 4 conflict or fenced, 5 unavailable or timed out, 6 refused, 7 a check found problems, 130 interrupted, 141 standard output was closed by its reader.",
             "",
             "Example: daybook demo"
         })
@@ -66,16 +64,18 @@ public final class Main extends CommandGroup {
     private Main() {}
 
     public static void main(String[] args) {
-        Locale.setDefault(Locale.ROOT); // scripts read what is printed: its digits and names are the same everywhere
+        // Scripts parse the output, so numbers and names must be formatted the same way in every locale.
+        Locale.setDefault(Locale.ROOT);
         StandardInput.install();
         StandardOutput.install();
         System.exit(execute(args));
     }
 
-    /** Runs one command; returns its exit code. */
+    /** Runs one command and returns its exit code. */
     public static int execute(String... args) {
         for (String word : args) {
-            if (word.indexOf('\ufffd') >= 0) { // two such words may have been different ones
+            if (word.indexOf('\ufffd') >= 0) {
+                // Java replaces invalid bytes with U+FFFD, so two different arguments could become the same name.
                 System.err.println(
                         "daybook: '%s' is not UTF-8 text; convert it, for example with iconv -t UTF-8".formatted(word));
                 return ExitCode.USAGE;
@@ -84,12 +84,15 @@ public final class Main extends CommandGroup {
         return commandLine(args.length == 0 ? "" : args[0]).execute(args);
     }
 
-    /** All commands, with their converters and handlers. */
+    /** Returns the model of all commands, with their converters and exception handlers. */
     static CommandLine commandLine() {
         return commandLine("");
     }
 
-    /** The command {@code name} alone, because reading what all of them take is a good part of a short one's time; all if there is none of that name. */
+    /**
+     * Returns a model with only the top-level command {@code name}, or with all commands if none has that name.
+     * Building the model of all commands would be a large part of a short command's run time.
+     */
     private static CommandLine commandLine(String name) {
         FailureReporter problems = new FailureReporter();
         List<Class<?>> named = COMMANDS.stream()
@@ -98,7 +101,8 @@ public final class Main extends CommandGroup {
                 .toList();
         CommandLine program = new CommandLine(new Main());
         (named.isEmpty() ? COMMANDS : named).forEach(program::addSubcommand);
-        program.setExpandAtFiles(false) // '@orders' is a name, whatever files are in the current folder
+        // Disable picocli's @file arguments: '@orders' is a name, even if a file called 'orders' exists.
+        program.setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler(problems)
                 .setExecutionExceptionHandler(problems)

@@ -1,8 +1,9 @@
 /**
- * The program {@code daybook}: its commands, the reading of its configuration file and what it prints.
+ * The {@code daybook} command-line program, built on picocli.
  *
- * <p>Start at {@link io.daybook.cli.Main}. Results go to standard output, everything else to standard error. This package sees
- * all modules, and none sees it; it is the only user of picocli, Jackson and the progress bar.
+ * <p>Start at {@link io.daybook.cli.Main}. Each command group has a subpackage, such as {@code stream} or
+ * {@code bookie}. The groups share {@code support}, {@code output}, {@code input} and {@code connection}. Results go to
+ * standard output, and all other messages to standard error. No other module depends on this one.
  */
 @NullMarked
 package io.daybook.cli;

@@ -5,13 +5,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Tells the data folders of BookKeeper's own bookies: they say whose they are, as ours do, and hold nothing of ours. */
+/**
+ * Detects the data directories of Apache BookKeeper bookies. Like Daybook's directories they contain a cookie, but they
+ * have none of Daybook's other files.
+ */
 public final class BookKeeperDirectories {
     private static final List<String> OURS = List.of("current/IDENTITY", "journal.mark", "entries", "index");
 
     private BookKeeperDirectories() {}
 
-    /** The first of {@code directories} that is one. */
+    /** Returns the first of {@code directories} that belongs to a BookKeeper bookie. */
     public static Optional<Path> first(List<Path> directories) {
         return directories.stream().filter(BookKeeperDirectories::isOne).findFirst();
     }

@@ -3,12 +3,12 @@ package io.daybook.bookie.tools;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Entry ids as ranges without holes; ids are added in ascending order. */
+/** A set of entry ids, stored as contiguous ranges. Ids must be added in ascending order. */
 public final class EntryIdRanges {
     private final List<Range> ranges = new ArrayList<>();
     private long count;
 
-    /** Both ends included. */
+    /** A range of entry ids. Both ends are inclusive. */
     public record Range(long first, long last) {}
 
     public void add(long id) {

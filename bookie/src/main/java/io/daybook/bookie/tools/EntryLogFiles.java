@@ -18,29 +18,29 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** The entry-log files of a stopped bookie: those that its manifest lists, and those that are there. */
+/** The entry logs of a stopped bookie: the union of the files that its manifest lists and the files on disk. */
 public final class EntryLogFiles {
     private final StoppedBookie bookie;
     private final ListedFiles manifest;
     private final List<EntryFile> files = new ArrayList<>();
 
     /**
-     * One file.
+     * One entry log.
      *
-     * @param path null if it is missing
-     * @param listing what the manifest says of it; null if that does not list it
+     * @param path the file's path, or null if the file is missing
+     * @param listing the manifest's entry for the file, or null if the manifest does not list it
      */
     public record EntryFile(
             long number, @Nullable Path path, @Nullable ListedFile listing) {}
 
-    /** Takes the blocks of a file. */
+    /** Receives the blocks of an entry log. */
     public interface BlockReceiver {
 
         /**
-         * One block.
+         * Receives one block.
          *
-         * @param runs what stands in it
-         * @param block its bytes, borrowed; null if they fail their checks or cannot be read
+         * @param runs the runs of entries in the block
+         * @param block the block's bytes, which are only borrowed; null if they are unreadable or fail their checks
          */
         void accept(List<EntryRun> runs, @Nullable ByteBuf block);
     }
@@ -79,19 +79,21 @@ public final class EntryLogFiles {
         return manifest;
     }
 
-    /** Ascending by number. */
+    /** Returns all files, in ascending order of their numbers. */
     public List<EntryFile> all() {
         return files;
     }
 
-    /** Those that a start would use: without a manifest that is every file. */
+    /**
+     * Returns the files that the bookie would use at startup: those in the manifest, or all if there is no manifest.
+     */
     public List<EntryFile> inUse() {
         return manifest.copies() == 0
                 ? files
                 : files.stream().filter(file -> file.listing() != null).toList();
     }
 
-    /** What the file holds, as a start would find out. */
+    /** Reads the file's table of contents in the same way as the bookie does at startup. */
     public FileContents contents(EntryFile file) {
         Path path = file.path();
         return path == null
@@ -100,7 +102,7 @@ public final class EntryLogFiles {
                         () -> EntryLogFile.contents(bookie.disk(), path, file.number(), file.listing(), bookie.loop()));
     }
 
-    /** Hands over every block of {@code contents}, in order, and checks it. */
+    /** Reads and verifies every block of {@code contents}, and passes the blocks to {@code receiver} in order. */
     public void eachBlock(EntryFile file, FileContents contents, BlockReceiver receiver) {
         Path path = file.path();
         if (path == null || contents.runs().isEmpty()) {
@@ -126,7 +128,8 @@ public final class EntryLogFiles {
         ByteBuf block = Unpooled.buffer(run.blockLength());
         try {
             bookie.await(() -> EntryLogFile.readFully(file, run.blockOffset(), run.blockLength(), block));
-        } catch (CompletionException unreadable) { // bad sectors: told as damage, like bytes that are wrong
+        } catch (CompletionException unreadable) {
+            // A read error, such as a bad sector, is reported like a checksum failure.
             return null;
         }
         return EntryLogFormat.problem(block, 0, run.file(), run.blockOffset()) == null ? block : null;

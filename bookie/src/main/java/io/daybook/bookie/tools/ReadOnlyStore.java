@@ -6,10 +6,13 @@ import io.daybook.base.seam.MetaStore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Metadata that can be read only: what would change it fails with {@link WouldChange}, so that a start can be tried out. */
+/**
+ * A read-only view of a metadata store, for a trial run of a bookie's startup check. Every write fails with
+ * {@link WriteAttempted}.
+ */
 public record ReadOnlyStore(MetaStore store) implements MetaStore {
 
-    /** Something wanted to write. */
+    /** The code under trial tried to write to the metadata store. */
     public static final class WouldChange extends RuntimeException {
         private static final long serialVersionUID = 1;
 

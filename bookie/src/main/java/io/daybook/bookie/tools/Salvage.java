@@ -40,8 +40,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts everything that a stopped bookie's files still have into the store of a new folder: entry logs file by file, without the blocks that fail their
- * checks, then the journal, in the way a start replays it. The new store takes the old identity along, and is marked suspect if anything was lost.
+ * Copies all readable data of a stopped bookie into a new set of directories, from which the bookie can start.
+ *
+ * <p>It first copies the entry logs in order, skipping blocks that fail their checks, and then replays the journal as
+ * the bookie does at startup. The new directories keep the bookie's identity. If anything was lost, the new store is
+ * marked suspect.
  */
 public final class Salvage implements AutoCloseable {
     private static final DataSize INDEX_MEMORY = DataSize.mebibytes(64);
@@ -57,20 +60,23 @@ public final class Salvage implements AutoCloseable {
     private final TieredEntryStore store;
     private final StoreReplay replay;
 
+    // For each ledger, the last entry log with a note that discards the ledger's earlier data.
     private final TreeMap<Long, Long> forgottenIn =
-            new TreeMap<>(); // ledger to the last file that says what was before is void
-    private final TreeMap<Long, TreeSet<Long>> damaged = new TreeMap<>(); // entries of blocks that cannot be used
-    private final TreeSet<Long> incomplete = new TreeSet<>(); // files of which nobody knows all they held
+            new TreeMap<>();
+    // For each ledger, the ids of the entries in damaged blocks.
+    private final TreeMap<Long, TreeSet<Long>> damaged = new TreeMap<>();
+    // The entry logs whose full contents are unknown.
+    private final TreeSet<Long> incomplete = new TreeSet<>();
     private final TreeMap<Long, EntryIdRanges> gaps = new TreeMap<>();
     private final List<String> doubts = new ArrayList<>();
 
     /**
-     * What came of it.
+     * The outcome of a salvage run.
      *
-     * @param directories of the new bookie
-     * @param lost entries that the bookie had and that nothing has any more, by ledger
-     * @param gaps entries that a damaged part of the journal held, as far as this bookie had them, by ledger
-     * @param doubts why further ones may be lost of which nobody knows, a sentence each
+     * @param directories the new directories
+     * @param lost by ledger, the entries that the bookie had and that could not be salvaged
+     * @param gaps by ledger, the missing entries that may have been in a damaged part of the journal
+     * @param doubts the reasons why more entries may be lost undetected, one sentence each
      */
     public record Result(
             Layout directories,
@@ -106,10 +112,11 @@ public final class Salvage implements AutoCloseable {
         replay = from.await(() -> from.loop().completed(store.replay(from.loop())));
     }
 
-    /** Fills the empty folder {@code into}. */
+    /** Salvages the files of {@code from} into the empty directory {@code into}. */
     public static Result run(StoppedBookie from, Path into, Listener listener) throws IOException {
         Layout old = from.config().layout();
-        Map<Path, Path> copies = new LinkedHashMap<>(); // journal and data may share a directory
+        // Maps old directories to new ones. A directory that serves for both journal and data is mapped only once.
+        Map<Path, Path> copies = new LinkedHashMap<>();
         for (List<Path> kind : List.of(old.allJournals(), old.allData())) {
             String name = copies.isEmpty() ? "journal" : "data";
             for (Path directory : kind) {
@@ -148,11 +155,11 @@ public final class Salvage implements AutoCloseable {
         }
     }
 
-    /** Returns what is lost. */
+    /** Copies the data, and returns the lost entries by ledger. */
     private Map<Long, EntryIdRanges> run() {
         EntryLogFiles files = EntryLogFiles.of(from);
         if (files.manifest().copies() == 0 && !files.all().isEmpty()) {
-            doubts.add("no copy of the manifest can be read: files may be missing of which nobody knows");
+            doubts.add("no copy of the manifest can be read, so missing entry logs cannot be detected");
         }
         for (EntryFile file : files.inUse()) {
             for (LedgerNote note : files.contents(file).notes()) {
@@ -226,7 +233,7 @@ public final class Salvage implements AutoCloseable {
         });
     }
 
-    /** Whether what {@code file} says of a ledger was not made void by a later one. */
+    /** Returns whether the ledger's data in {@code file} is still valid, and was not discarded by a later entry log. */
     private boolean counts(long ledgerId, EntryFile file) {
         return forgottenIn.getOrDefault(ledgerId, 0L) <= file.number();
     }
@@ -259,14 +266,19 @@ public final class Salvage implements AutoCloseable {
         return room;
     }
 
-    /** What to wait for: the latest word of the store on whether it has room. */
+    /**
+     * Returns the store's most recent back-pressure promise: {@code now} if there is one, and {@code before} otherwise.
+     */
     private static Promise<Void> last(Promise<Void> before, @Nullable Promise<Void> now) {
         return now == null ? before : now;
     }
 
-    // ---- what is lost
+    // ---- lost entries
 
-    /** Looks which entries of each ledger stand last before the damage and first behind it: what is between them stood there. */
+    /**
+     * Finds the entries that a damaged part of the journal may have held: for each ledger, the missing ones between its
+     * last entry before the damage and its first entry after it.
+     */
     private void findGaps(JournalConfig journal, JournalPosition damage) {
         TreeMap<Long, long[]> around = new TreeMap<>();
         from.await(() ->
@@ -274,7 +286,8 @@ public final class Salvage implements AutoCloseable {
                     payload.release();
                     if (kind == Kind.ENTRY) {
                         long[] ends = around.computeIfAbsent(ledgerId, none -> new long[] {-1, Long.MAX_VALUE});
-                        if (group.compareTo(damage) <= 0) { // the damaged group itself may begin with whole records
+                        if (group.compareTo(damage) <= 0) {
+                            // The damaged group counts as before the damage, because its first records may be intact.
                             ends[0] = Math.max(ends[0], entryId);
                         } else {
                             ends[1] = Math.min(ends[1], entryId);
@@ -284,7 +297,8 @@ public final class Salvage implements AutoCloseable {
                 }));
         around.forEach((ledger, ends) -> {
             if (ends[0] < 0 || ends[1] == Long.MAX_VALUE) {
-                return; // where the ledger began or ended, nobody knows
+                // Without an entry on both sides of the damage, the extent of the gap is unknown.
+                return;
             }
             EntryIdRanges missing = new EntryIdRanges();
             long next = ends[0] + 1;
@@ -300,7 +314,7 @@ public final class Salvage implements AutoCloseable {
         });
     }
 
-    /** What damaged blocks held, and what the old index knows, less what the new one has. */
+    /** Returns the entries that are in damaged blocks or in the old index, but not in the new index. */
     private Map<Long, EntryIdRanges> lost() {
         TreeMap<Long, TreeSet<Long>> had = new TreeMap<>(damaged);
         Path folder = from.config().layout().index();
@@ -318,7 +332,8 @@ public final class Salvage implements AutoCloseable {
                 long unsure = old.index().lastIncomplete();
                 for (long file : old.index().files()) {
                     if (file != unsure) {
-                        incomplete.remove(file); // the index knows all that it held
+                        // The old index lists all entries of this file.
+                        incomplete.remove(file);
                     }
                 }
             } catch (BookieException.Damaged unreadable) {
@@ -327,12 +342,13 @@ public final class Salvage implements AutoCloseable {
         }
         if (!incomplete.isEmpty()) {
             doubts.add(
-                    "neither footers nor the index tell all that the damaged entry logs %s held".formatted(incomplete));
+                    "the contents of the damaged entry logs %s are not fully known from their footers or the index".formatted(incomplete));
         }
         TreeMap<Long, EntryIdRanges> lost = new TreeMap<>();
         had.forEach((ledger, ids) -> {
             long[] now = index.entries(ledger);
-            ids.removeIf(id -> Arrays.binarySearch(now, id) >= 0); // written a second time elsewhere
+            // An entry is not lost if another entry log or the journal had a second copy.
+            ids.removeIf(id -> Arrays.binarySearch(now, id) >= 0);
             if (!ids.isEmpty()) {
                 EntryIdRanges ranges = new EntryIdRanges();
                 ids.forEach(ranges::add);

@@ -24,7 +24,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The directories of a bookie that does not run, and cannot start until this is closed. For reading; nothing in them is changed, not even a lock file made. */
+/**
+ * Read-only access to the directories of a stopped bookie.
+ *
+ * <p>It holds shared locks on the directories, so the bookie cannot start until this object is closed. Nothing in the
+ * directories is changed, and no lock file is created.
+ */
 public final class StoppedBookie implements AutoCloseable {
     private final BookieConfig config;
     private final Layout layout;
@@ -39,25 +44,29 @@ public final class StoppedBookie implements AutoCloseable {
                 readable(config.layout().allData()));
     }
 
-    /** For what can be read of a running one too; nothing is checked, and nobody kept out. */
+    /** Opens the directories without checking or locking them, for files that can be read while the bookie runs. */
     public static StoppedBookie evenRunning(BookieConfig config) {
         return new StoppedBookie(config);
     }
 
-    /** Fails the command if one of the directories is missing, in use, or not ours. */
+    /**
+     * Opens and locks the directories.
+     *
+     * @throws UnusableDirectoryException if a directory is missing, unreadable or in use, or holds BookKeeper's data
+     */
     public static StoppedBookie open(BookieConfig config) throws IOException {
         for (Path directory : config.layout().all()) {
             if (!Files.isDirectory(directory)) {
                 throw new UnusableDirectoryException(
                         Reason.NOT_FOUND,
-                        "there is no directory %s; name the bookie's with --journal and --data, or its configuration with --config"
+                        "there is no directory %s; specify the bookie's directories with --journal and --data, or its configuration with --config"
                                 .formatted(directory));
             }
             IOException problem = unreadable(directory);
             if (problem != null) {
                 throw new UnusableDirectoryException(
                         Reason.UNREADABLE,
-                        "directory %s cannot be read: %s; correct its rights, or leave it out if its disk is dead"
+                        "directory %s cannot be read: %s; correct its permissions, or omit it if its disk has failed"
                                 .formatted(directory, FileReason.of(problem)),
                         problem);
             }
@@ -65,12 +74,12 @@ public final class StoppedBookie implements AutoCloseable {
         return openRest(config);
     }
 
-    /** The same for a bookie that may have lost directories. */
+    /** Opens and locks the directories like {@link #open}, but tolerates missing and unreadable ones. */
     public static StoppedBookie openRest(BookieConfig config) throws IOException {
         BookKeeperDirectories.first(config.layout().all()).ifPresent(stock -> {
             throw new UnusableDirectoryException(
                     Reason.BOOKKEEPER_DATA,
-                    "%s holds the data of a BookKeeper bookie; look at it with 'bookkeeper shell'".formatted(stock));
+                    "%s holds the data of a BookKeeper bookie; inspect it with 'bookkeeper shell'".formatted(stock));
         });
         StoppedBookie stopped = new StoppedBookie(config);
         try {
@@ -91,7 +100,7 @@ public final class StoppedBookie implements AutoCloseable {
         return rest.isEmpty() ? several : rest;
     }
 
-    /** Why nobody can tell whose {@code directory} is, null if one can; it may be missing. */
+    /** Returns the error from listing {@code directory}, or null if the directory is readable or does not exist. */
     public static @Nullable IOException unreadable(Path directory) {
         for (Path folder : List.of(directory, directory.resolve("current"))) {
             try (Stream<Path> names = Files.list(folder)) {
@@ -107,11 +116,12 @@ public final class StoppedBookie implements AutoCloseable {
         return null;
     }
 
-    /** A running bookie has its lock file to itself; readers share it. */
+    /** Takes a shared lock on the directory. This fails if a running bookie holds its exclusive lock. */
     private void keepOut(Path directory) throws IOException {
         Path file = Layout.lock(directory);
         if (!Files.exists(file)) {
-            return; // no bookie has run there since it was copied
+            // Without a lock file, no bookie has run in this directory since it was copied.
+            return;
         }
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         locks.add(channel);
@@ -124,7 +134,7 @@ public final class StoppedBookie implements AutoCloseable {
         if (!free) {
             throw new UnusableDirectoryException(
                     Reason.IN_USE,
-                    "a bookie is running on %s and changes its files meanwhile; stop it first".formatted(directory));
+                    "a bookie is running on %s and may change its files; stop it first".formatted(directory));
         }
     }
 
@@ -132,7 +142,7 @@ public final class StoppedBookie implements AutoCloseable {
         return config;
     }
 
-    /** The directories that a start would take: of several it leaves out those that cannot be read. */
+    /** Returns the directories that the bookie would use at startup. Unreadable ones are omitted if others remain. */
     public Layout layout() {
         return layout;
     }
@@ -141,12 +151,12 @@ public final class StoppedBookie implements AutoCloseable {
         return disk;
     }
 
-    /** The loop on which files are read. */
+    /** Returns the loop on which files are read. */
     public Loop loop() {
         return loop;
     }
 
-    /** Takes {@code step} on the loop and waits for what comes of it. */
+    /** Runs {@code step} on the loop, and blocks until its result is available. */
     public <T> T await(Supplier<? extends CompletionStage<T>> step) {
         Promise<T> done = loop.promise();
         loop.execute(() -> done.follow(step.get()));

@@ -51,7 +51,7 @@ import picocli.CommandLine.Parameters;
 /** {@code daybook access …}: tokens and access rules for proxies. */
 @Command(
         name = "access",
-        description = "Tokens and access rules for clients of proxies.",
+        description = "Manages the tokens and access rules for clients of proxies.",
         subcommands = {
             AccessCommand.Keys.class,
             AccessCommand.Issue.class,
@@ -87,7 +87,7 @@ public final class AccessCommand extends CommandGroup {
 
         private static CommandFailure exists(Path file, @Nullable Throwable cause) {
             return new CommandFailure(
-                    ExitCode.CONFLICT, "%s exists; name another file, or remove it".formatted(file), cause);
+                    ExitCode.CONFLICT, "%s already exists; choose another file name, or remove the file".formatted(file), cause);
         }
 
         private static void write(Path file, String text, String mode) {
@@ -112,32 +112,32 @@ public final class AccessCommand extends CommandGroup {
 
     @Command(
             name = "token",
-            description = "Prints a token for a principal; its id, for 'access revoke', goes to standard error.",
+            description = "Prints a signed token (JWT) for a principal. The token's id, which 'access revoke' needs, goes to standard error.",
             footer = {"", "Example: daybook access token alice --key tokens.key --for 1h > alice.token"})
     static final class Issue implements Callable<Integer> {
         @Parameters(index = "0", paramLabel = "PRINCIPAL", description = "the subject of the token")
         private String principal = "";
 
-        @Option(names = "--key", required = true, paramLabel = "FILE", description = "the private key, or the secret")
+        @Option(names = "--key", required = true, paramLabel = "FILE", description = "file with the private key or the shared secret")
         private Path key = Path.of("");
 
         @Option(
                 names = "--for",
                 defaultValue = "1h",
                 paramLabel = "TIME",
-                description = "its lifetime (default ${DEFAULT-VALUE})")
+                description = "how long the token is valid (default: ${DEFAULT-VALUE})")
         private Duration life = Duration.ofHours(1);
 
         @Option(
                 names = "--audience",
                 paramLabel = "NAME",
-                description = "proxy.tokens.audience of the proxies that will accept it (default daybook)")
+                description = "the aud claim, which must match proxy.tokens.audience (default: daybook)")
         private String audience = AccessConfig.NONE.audience();
 
         @Option(
                 names = "--issuer",
                 paramLabel = "NAME",
-                description = "the iss claim, for proxies that set proxy.tokens.issuer (default none)")
+                description = "the iss claim, for proxies that set proxy.tokens.issuer (default: none)")
         private String issuer = "";
 
         @Mixin
@@ -172,7 +172,7 @@ public final class AccessCommand extends CommandGroup {
         }
     }
 
-    /** Commands about the rules of a namespace. */
+    /** Base class of the commands that read or change the access rules of a namespace, and then print them. */
     abstract static class OnRules extends ConnectedCommand {
         @Mixin
         private final NamespaceOptions namespace = new NamespaceOptions();
@@ -188,7 +188,7 @@ public final class AccessCommand extends CommandGroup {
             return ExitCode.OK;
         }
 
-        /** Returns the resulting rules. */
+        /** Runs the command and returns the resulting rules. */
         abstract StreamRules run(AccessStore store);
 
         private void print(StreamRules rules) {
@@ -201,7 +201,7 @@ public final class AccessCommand extends CommandGroup {
                 table.row(
                         each.token().isEmpty() ? each.principal() : "token " + each.token(),
                         "all",
-                        each.token().isEmpty() ? "none with what was issued until " + until : "none since " + until);
+                        each.token().isEmpty() ? "revoked if issued by " + until : "revoked since " + until);
             }
             table.print(System.out, output.json());
         }
@@ -225,7 +225,7 @@ public final class AccessCommand extends CommandGroup {
         }
     }
 
-    /** Commands about one rule. */
+    /** Base class of the commands that change one rule. */
     abstract static class OnRule extends OnRules {
         @Parameters(
                 index = "0",
@@ -236,14 +236,14 @@ public final class AccessCommand extends CommandGroup {
         @Option(
                 names = "--streams",
                 paramLabel = "NAME",
-                description = "the stream of this name and those below it, such as orders and orders/eu (default all)")
+                description = "apply the rule to this stream and the streams below it, such as orders and orders/eu (default: all streams)")
         private String prefix = "";
 
         @Option(
                 names = "--to",
                 split = ",",
                 paramLabel = "PERMISSION",
-                description = "${COMPLETION-CANDIDATES}, separated by commas (default all)")
+                description = "comma-separated permissions: ${COMPLETION-CANDIDATES} (default: all)")
         private Set<Permission> permissions = EnumSet.allOf(Permission.class);
 
         Rule rule() {
@@ -271,7 +271,7 @@ public final class AccessCommand extends CommandGroup {
     @Command(
             name = "deny",
             description =
-                    "Removes permissions from the rule with this principal and these streams. Takes effect within seconds, also on open sessions.",
+                    "Removes permissions from the rule for this principal and these streams. The change takes effect within seconds, also on open sessions.",
             footer = {"", "Example: daybook access deny alice --streams orders --to append"})
     static final class Deny extends OnRule {
         @Override
@@ -282,7 +282,7 @@ public final class AccessCommand extends CommandGroup {
                             && rule.prefix().equals(less.prefix()))) {
                 throw new CommandFailure(
                         ExitCode.NOT_FOUND,
-                        "no rule is for principal %s and %s; see 'daybook access list'"
+                        "there is no rule for principal %s and %s; see 'daybook access list'"
                                 .formatted(
                                         less.principal(),
                                         less.prefix().isEmpty() ? "all streams" : "streams " + less.prefix()));
@@ -293,21 +293,21 @@ public final class AccessCommand extends CommandGroup {
 
     @Command(
             name = "revoke",
-            description = "Revokes tokens. Takes effect within seconds, also on open sessions.",
+            description = "Revokes tokens. The revocation takes effect within seconds, also on open sessions.",
             footer = {"", "Example: daybook access revoke --principal alice"})
     static final class Revoke extends OnRules {
         @ArgGroup(multiplicity = "1")
         private Which which = new Which();
 
-        /** One or the other. */
+        /** The tokens to revoke. Exactly one of the options is given. */
         static final class Which {
-            @Option(names = "--token", paramLabel = "ID", description = "the token of this id")
+            @Option(names = "--token", paramLabel = "ID", description = "revoke the token with this id")
             private @Nullable String token;
 
             @Option(
                     names = "--principal",
                     paramLabel = "NAME",
-                    description = "all tokens and certificates issued to this principal so far")
+                    description = "revoke all tokens and certificates issued to this principal so far")
             private @Nullable String principal;
         }
 
@@ -317,7 +317,7 @@ public final class AccessCommand extends CommandGroup {
             if (which.token != null && which.token.isBlank() || which.principal != null && which.principal.isBlank()) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "%s is empty; name what is to be revoked"
+                        "%s is empty; specify what to revoke"
                                 .formatted(which.token == null ? "--principal" : "--token"));
             }
         }

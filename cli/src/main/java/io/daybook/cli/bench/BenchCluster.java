@@ -20,24 +20,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster a load runs on.
+ * The cluster that a benchmark runs on: an existing one, or a temporary one that is deleted on {@link #close}.
  *
- * @param uri where its metadata is
- * @param servers its processes, as far as they are known
- * @param folder where a throw-away cluster keeps everything, null for one that is somebody else's
+ * @param uri the metadata URI
+ * @param servers the server processes, as far as they are known
+ * @param directory the data directory of a temporary cluster, or null for an existing cluster
  */
 record BenchCluster(String uri, Servers servers, @Nullable Path folder) implements AutoCloseable {
     private static final int BOOKIES_MIN = 3;
-    private static final int BOOKIES_MAX = 20; // each a JVM
-    private static final DataSize ROOM_MIN = DataSize.gibibytes(1); // with less a bookie may begin to take no entries
+    // Each bookie is a separate JVM.
+    private static final int BOOKIES_MAX = 20;
+    // With less free space than this, a bookie may start in read-only mode.
+    private static final DataSize ROOM_MIN = DataSize.gibibytes(1);
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     /**
-     * The cluster at {@code uri}; without one, a new one in a new folder below {@code parent}.
+     * Returns the cluster at {@code uri}. If {@code uri} is null, starts a temporary cluster in a new directory under
+     * {@code parent}.
      *
-     * @param pids its servers, where the caller knows them
-     * @param replication of the ledgers on it
-     * @param volume bytes that are written before anything is measured, one copy of them
+     * @param pids the process ids of the existing cluster's servers, if the caller knows them
+     * @param replication the replication of the benchmark's ledgers
+     * @param volume the bytes that are written before the measurement starts, not counting replicas
      */
     static BenchCluster open(
             @Nullable String uri, List<Long> pids, @Nullable Path parent, Replication replication, long volume)
@@ -57,7 +60,7 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
                 ? Files.createTempDirectory("daybook-bench-")
                 : Files.createTempDirectory(parent, "daybook-bench-");
         System.err.println(
-                "starting a throw-away cluster of %d bookies, each a process, in %s".formatted(bookies, folder));
+                "starting a temporary cluster of %d bookie processes in %s".formatted(bookies, folder));
         LocalCluster cluster = new LocalCluster(folder, ProgramInfo.MAIN_CLASS, bookies);
         Threads.onExit(() -> giveUp(cluster));
         boolean started = false;
@@ -72,12 +75,12 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
         }
     }
 
-    /** How many bookies a throw-away cluster has. */
+    /** Returns the number of bookies that a temporary cluster needs for {@code replication}. */
     static int bookies(Replication replication) {
         if (replication.ensemble() > BOOKIES_MAX) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--replication %s wants %d bookies, and a throw-away cluster has at most %d, each a process; ask for fewer, or name a cluster with --metadata"
+                    "--replication %s needs %d bookies, but a temporary cluster has at most %d; use a smaller ensemble, or select an existing cluster with --metadata"
                             .formatted(replication, replication.ensemble(), BOOKIES_MAX));
         }
         return Math.max(BOOKIES_MIN, replication.ensemble());
@@ -89,22 +92,25 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
         if (room < wanted) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "a throw-away cluster needs %,.0f MB for this, and the disk of %s has %,d MB left; name a folder on another with --data%s"
+                    "the temporary cluster needs %,.0f MB for this benchmark, but the disk of %s has only %,d MB free; choose a directory on another disk with --data%s"
                             .formatted(
                                     Math.ceil(wanted / 1e6),
                                     parent,
                                     room / 1_000_000,
-                                    volume > 0 ? ", or give a smaller --volume" : ""));
+                                    volume > 0 ? ", or use a smaller --volume" : ""));
         }
     }
 
-    /** The process is told to end; the load and its client may need the servers until they have. */
+    /**
+     * Shutdown hook. Waits for the cluster to be closed, because the workload and its client may need the servers until
+     * they have stopped.
+     */
     private static void giveUp(LocalCluster cluster) {
         try {
             cluster.giveUp();
             cluster.awaitClosed(PATIENCE);
         } catch (InterruptedException e) {
-            System.err.println("daybook: interrupted while closing; ending all the same");
+            System.err.println("daybook: interrupted during shutdown; exiting anyway");
         }
     }
 
@@ -112,9 +118,9 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
         return folder != null;
     }
 
-    /** For people. */
+    /** Returns a short description of the cluster for the report. */
     String words() {
-        return throwAway() ? "throw-away, %d bookies".formatted(servers.pids().size()) : uri;
+        return throwAway() ? "temporary, %d bookies".formatted(servers.pids().size()) : uri;
     }
 
     @Override
@@ -129,7 +135,7 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
                 FileTrees.delete(folder);
             } catch (IOException e) {
                 System.err.println(
-                        "daybook: cannot remove %s (%s); remove it by hand".formatted(folder, FileReason.of(e)));
+                        "daybook: cannot remove %s (%s); remove it manually".formatted(folder, FileReason.of(e)));
             }
         }
     }

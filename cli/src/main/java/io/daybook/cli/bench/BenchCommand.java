@@ -16,12 +16,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook bench …}: loads on a cluster, measured and verified. */
+/** {@code daybook bench …}: benchmarks that measure a cluster and verify the data that they wrote. */
 @Command(
         name = "bench",
         description = {
-            "Loads a cluster, measures it, and compares everything read with what was acknowledged.",
-            "Uses the cluster of --metadata, $DAYBOOK_METADATA or the running dev cluster; with none of them, or with --local or --data, a throw-away one of separate processes."
+            "Runs benchmarks, and verifies that the data read back matches the acknowledged appends.",
+            "A benchmark uses the cluster given by --metadata or $DAYBOOK_METADATA, or the running dev cluster. If there is none, or with --local or --data, it starts a temporary cluster of separate processes."
         },
         subcommands = {
             BenchCommand.Write.class,
@@ -35,20 +35,20 @@ import picocli.CommandLine.Option;
         })
 public final class BenchCommand extends CommandGroup {
 
-    /** How fast to append: so many outstanding, or so many a second. */
+    /** The append rate: either a number of appends in flight (closed loop) or a number per second (open loop). */
     static final class Pace {
         @Option(
                 names = "--window",
                 paramLabel = "N",
                 description =
-                        "closed loop: appends outstanding, on all ledgers together (default 1000, or what fits into the client)")
+                        "closed loop: total number of appends in flight (default: 1000, or the client's limit if that is lower)")
         private @Nullable Integer window;
 
         @Option(
                 names = "--rate",
                 paramLabel = "N",
                 description =
-                        "open loop: appends a second, on all ledgers together; latency counts from when each was due")
+                        "open loop: total number of appends per second; latency is measured from each append's scheduled time")
         private @Nullable Double rate;
 
         @Nullable
@@ -62,7 +62,7 @@ public final class BenchCommand extends CommandGroup {
         }
     }
 
-    /** Loads that append for a while. */
+    /** Base class of the benchmarks that append for a fixed duration. */
     abstract static class Timed extends BenchLoad {
         @Mixin
         private final DurationOptions times = new DurationOptions();
@@ -74,7 +74,7 @@ public final class BenchCommand extends CommandGroup {
 
     @Command(
             name = "write",
-            description = "Appends for a while; then reads back and compares everything that was acknowledged.",
+            description = "Measures append throughput and latency. Afterwards it reads back and verifies all acknowledged appends.",
             footer = {"", "Example: daybook bench write --size 1KiB --window 1000 --html write.html"})
     static final class Write extends Timed {
         @ArgGroup
@@ -93,27 +93,27 @@ public final class BenchCommand extends CommandGroup {
 
     @Command(
             name = "read",
-            description = "Writes a volume, restarts the servers if they are its own, and reads the volume back.",
+            description = "Measures read throughput. It writes a volume of data, restarts the servers of a temporary cluster, and reads the data back.",
             footer = {"", "Example: daybook bench read --volume 2GiB --size 16KiB"})
     static final class Read extends BenchLoad {
         @Option(
                 names = "--volume",
                 paramLabel = "SIZE",
                 defaultValue = "1GiB",
-                description = "how much is written and read back (default ${DEFAULT-VALUE})")
+                description = "amount of data to write and read back (default: ${DEFAULT-VALUE})")
         private DataSize volume = DataSize.gibibytes(1);
 
         @Option(
                 names = "--window",
                 paramLabel = "N",
-                description = "appends outstanding while the volume is written (default 1000, or what fits)")
+                description = "number of appends in flight while the data is written (default: 1000, or the client's limit if that is lower)")
         private @Nullable Integer window;
 
         @Option(
                 names = "--warmup",
                 paramLabel = "TIME",
                 defaultValue = "5s",
-                description = "how long other ledgers are read before the volume (default ${DEFAULT-VALUE})")
+                description = "how long to read other ledgers before the measurement (default: ${DEFAULT-VALUE})")
         private Duration warmup = Duration.ofSeconds(5);
 
         @Override
@@ -130,8 +130,8 @@ public final class BenchCommand extends CommandGroup {
     @Command(
             name = "tail",
             description = {
-                "Appends at a fixed rate while readers follow; times from when an append was due to when its reader had it.",
-                "Then appends for as long again with pauses, and times the last before each of them, which no later one brings along."
+                "Measures end-to-end latency for tailing readers. It appends at a fixed rate, and measures from each append's scheduled time until the reader receives it.",
+                "A second phase of the same duration appends in bursts, and measures the last append of each burst. No later append tells the readers that this one is confirmed."
             },
             footer = {"", "Example: daybook bench tail --rate 2000 --target stream"})
     static final class Tail extends Timed {
@@ -139,7 +139,7 @@ public final class BenchCommand extends CommandGroup {
                 names = "--rate",
                 paramLabel = "N",
                 defaultValue = "500",
-                description = "appends a second, on all ledgers together (default ${DEFAULT-VALUE})")
+                description = "total number of appends per second (default: ${DEFAULT-VALUE})")
         private double rate = 500;
 
         @Override
@@ -155,7 +155,7 @@ public final class BenchCommand extends CommandGroup {
 
     @Command(
             name = "mixed",
-            description = "Appends to some ledgers while readers catch up on others.",
+            description = "Measures appends to some ledgers while readers catch up on others.",
             footer = {"", "Example: daybook bench mixed --rate 20000 --ledgers 4 --volume 1GiB"})
     static final class Mixed extends Timed {
         @ArgGroup
@@ -165,7 +165,7 @@ public final class BenchCommand extends CommandGroup {
                 names = "--volume",
                 paramLabel = "SIZE",
                 defaultValue = "512MiB",
-                description = "how much is written first and read again and again (default ${DEFAULT-VALUE})")
+                description = "amount of data that is written first and then read repeatedly (default: ${DEFAULT-VALUE})")
         private DataSize volume = DataSize.mebibytes(512);
 
         @Override
@@ -181,7 +181,7 @@ public final class BenchCommand extends CommandGroup {
 
     @Command(
             name = "recovery",
-            description = "Takes over ledgers whose writers vanished with appends in flight, one after the other.",
+            description = "Measures ledger recovery. It recovers, one at a time, ledgers whose writers were abandoned with appends in flight.",
             footer = {"", "Example: daybook bench recovery --ledgers 200"})
     static final class Recovery extends BenchLoad {
         @Override

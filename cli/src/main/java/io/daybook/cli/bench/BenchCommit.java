@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "commit",
         description = {
-            "Measures a consumer that commits after every record, in turns with sequential bare ZooKeeper writes.",
+            "Measures a consumer that commits its cursor after every record. As a baseline, it alternates with sequential writes through a plain ZooKeeper client.",
             "Needs a running cluster. Prints the median rates, and the median ratio to ZooKeeper's rate in the same round."
         },
         footer = {"", "Example: daybook bench commit --proxy 127.0.0.1:3180"})
@@ -53,13 +53,13 @@ final class BenchCommit implements Callable<Integer> {
             description = "also measure through this proxy of the cluster")
     private @Nullable String proxy;
 
-    @Option(names = "--commits", paramLabel = "N", description = "commits or writes in each turn (default 5000)")
+    @Option(names = "--commits", paramLabel = "N", description = "number of commits or writes per measurement (default: 5000)")
     private int commits = 5_000;
 
-    @Option(names = "--rounds", paramLabel = "N", description = "measured rounds, after two for warm-up (default 5)")
+    @Option(names = "--rounds", paramLabel = "N", description = "number of measured rounds, after two warm-up rounds (default: 5)")
     private int rounds = 5;
 
-    /** One turn; returns its rate per second. */
+    /** One measurement, which returns its rate in operations per second. */
     private interface Turn {
         double run() throws IOException, InterruptedException;
     }
@@ -115,7 +115,7 @@ final class BenchCommit implements Callable<Integer> {
         table.print(System.out, output.json());
     }
 
-    /** Returns the rate of each turn. The first is the baseline. */
+    /** Runs each measurement once and returns the rates. The first rate is the baseline. */
     private static double[] runRound(String label, Map<String, Turn> turns) throws IOException, InterruptedException {
         double[] rates = new double[turns.size()];
         StringBuilder progress = new StringBuilder(label + ":");

@@ -25,12 +25,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook bench compare}: one load on a throw-away Daybook cluster and on a stock one, in turns. */
+/** {@code daybook bench compare}: runs the same workload alternately on temporary Daybook and BookKeeper clusters. */
 @Command(
         name = "compare",
         description = {
-            "Appends to ledgers of a throw-away Daybook cluster and of a stock BookKeeper cluster, in turns, and tells the ratios.",
-            "Servers and clients of both are processes of their own with the same limits of memory; the stock release is fetched on first use."
+            "Compares ledger appends on Daybook and Apache BookKeeper. It runs the same workload alternately on a temporary cluster of each, and prints the ratios.",
+            "All servers and clients are separate processes with the same memory limits. The BookKeeper release is downloaded on first use."
         },
         footer = {
             "",
@@ -59,48 +59,48 @@ final class BenchCompare implements Callable<Integer> {
             names = "--ledgers",
             paramLabel = "N",
             defaultValue = "1",
-            description = "how many ledgers (default ${DEFAULT-VALUE})")
+            description = "number of ledgers (default: ${DEFAULT-VALUE})")
     private int ledgers = 1;
 
     @Option(
             names = "--reps",
             paramLabel = "N",
             defaultValue = "3",
-            description = "how often each side runs, in turns (default ${DEFAULT-VALUE})")
+            description = "number of runs on each system (default: ${DEFAULT-VALUE})")
     private int reps = 3;
 
     @Option(
             names = "--stock-class-path",
             paramLabel = "PATH",
-            description = "jars of another BookKeeper release and all it needs, such as '/opt/bookkeeper/lib/*'")
+            description = "class path of another BookKeeper release, with its dependencies, such as '/opt/bookkeeper/lib/*'")
     private @Nullable String stockClassPath;
 
     @Option(
             names = "--stock-set",
             paramLabel = "KEY=VALUE",
-            description = "a setting of the stock bookies, such as journalMaxGroupWaitMSec=1; may be repeated")
+            description = "a setting of the BookKeeper bookies, such as journalMaxGroupWaitMSec=1; may be repeated")
     private Map<String, String> stockSettings = new LinkedHashMap<>();
 
     @Option(
             names = "--stock-client-set",
             paramLabel = "KEY=VALUE",
-            description = "a setting of the stock client, such as useV2WireProtocol=true; may be repeated")
+            description = "a setting of the BookKeeper client, such as useV2WireProtocol=true; may be repeated")
     private Map<String, String> stockClientSettings = new LinkedHashMap<>();
 
-    /** How fast to append on both sides. */
+    /** The append rate, which applies to both systems. */
     static final class Pace {
         @Option(
                 names = "--window",
                 paramLabel = "N",
                 description =
-                        "closed loop: appends outstanding, on all ledgers together (default 1000, or what fits into our client)")
+                        "closed loop: total number of appends in flight (default: 1000, or the Daybook client's limit if that is lower)")
         private @Nullable Integer window;
 
         @Option(
                 names = "--rate",
                 paramLabel = "N|half",
                 description =
-                        "open loop: appends a second, on all ledgers together; with half, each side first runs the closed loop, and then gets half of what it reached there")
+                        "open loop: total number of appends per second; with 'half', each system first runs the closed loop, and is then measured at half the rate that it reached")
         private @Nullable String rate;
     }
 
@@ -125,12 +125,12 @@ final class BenchCompare implements Callable<Integer> {
 
     private LoadPlan plan() {
         if (reps < 1 || reps > 100) {
-            throw new CommandFailure(ExitCode.USAGE, "--reps %d is outside 1 and 100".formatted(reps));
+            throw new CommandFailure(ExitCode.USAGE, "--reps %d is out of range; use 1 to 100".formatted(reps));
         }
         DataSize size = load.size();
         if (size.bytes() > 1 << 20) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "--size %s is more than the 1MiB that both kinds of client take".formatted(size));
+                    ExitCode.USAGE, "--size %s exceeds 1MiB, the largest size that both clients accept".formatted(size));
         }
         double rate = half() ? 0 : rate();
         long fits = LedgerLoad.inFlightMax(client.read().client(), ledgers, Math.max(1, size.bytes()));
@@ -138,7 +138,7 @@ final class BenchCompare implements Callable<Integer> {
         if (window > fits) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--window %,d is more appends of %s than our client keeps in flight for %d ledgers; give at most %,d"
+                    "--window %,d is more appends of %s than the Daybook client keeps in flight for %d ledgers; use at most %,d"
                             .formatted(window, size, ledgers, fits));
         }
         try {
@@ -149,12 +149,12 @@ final class BenchCompare implements Callable<Integer> {
         }
     }
 
-    /** Whether each side gets half of what it can take. */
+    /** Returns whether each system is measured at half of its own maximum rate. */
     private boolean half() {
         return "half".equals(pace.rate);
     }
 
-    /** Appends a second, 0 for a closed loop. */
+    /** Returns the appends per second, or 0 for a closed loop. */
     private double rate() {
         if (pace.rate == null) {
             return 0;
@@ -168,7 +168,7 @@ final class BenchCompare implements Callable<Integer> {
         if (!(rate > 0)) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--rate %s is neither a number of appends a second, above 0, nor half".formatted(pace.rate));
+                    "--rate %s is neither a positive number of appends per second nor 'half'".formatted(pace.rate));
         }
         return rate;
     }
@@ -180,7 +180,7 @@ final class BenchCompare implements Callable<Integer> {
             if (home == null) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "the program does not know where its source tree is; name a stock release with --stock-class-path");
+                        "the program is not running from its source tree; specify a BookKeeper release with --stock-class-path");
             }
             path = Path.of(home, "bookie", "target", "stock-lib", "*").toString();
         }
@@ -189,7 +189,7 @@ final class BenchCompare implements Callable<Integer> {
         } catch (IllegalArgumentException none) {
             throw new CommandFailure(
                     stockClassPath == null ? ExitCode.FAILED : ExitCode.USAGE,
-                    none.getMessage() + "; name a stock release with --stock-class-path",
+                    none.getMessage() + "; specify a BookKeeper release with --stock-class-path",
                     none);
         }
     }
@@ -227,7 +227,7 @@ final class BenchCompare implements Callable<Integer> {
         }
         System.out.printf(
                 Locale.ROOT,
-                "%s, replication %s, %d of each, medians; BookKeeper %s%n",
+                "%s, replication %s, medians of %d runs each; BookKeeper %s%n",
                 name,
                 load.replication(),
                 comparison.pairs(),

@@ -41,13 +41,17 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** What every load takes, and how it is run: on a cluster that is there or a throw-away one, watched, reported, and tidied up after. */
+/**
+ * Base class of the benchmark commands. It holds their common options, selects or starts a cluster, runs the workload,
+ * prints the report, and deletes the data that was written.
+ */
 abstract class BenchLoad implements Callable<Integer> {
     private static final int WINDOW = 1000;
-    private static final long BYTES_OF_STREAMS = 512 << 20; // beyond that streams only queue
+    // More bytes in flight than this would only wait in the stream writers' queues.
+    private static final long BYTES_OF_STREAMS = 512 << 20;
     private static final long SEED = 1;
 
-    /** What is loaded. */
+    /** What the benchmark appends to. */
     enum Target {
         LEDGER,
         STREAM
@@ -73,41 +77,41 @@ abstract class BenchLoad implements Callable<Integer> {
             names = "--target",
             paramLabel = "TARGET",
             defaultValue = "ledger",
-            description = "ledger (default): entries of ledgers; or stream: records of streams")
+            description = "'ledger' appends entries to ledgers, 'stream' appends records to streams (default: ledger)")
     private Target target = Target.LEDGER;
 
     @Option(
             names = "--local",
-            description = "start a throw-away cluster of processes, though another one could be used")
+            description = "start a temporary cluster even if another cluster is available")
     private boolean local;
 
     @Option(
             names = {"--ledgers", "--streams"},
             paramLabel = "N",
-            description = "how many ledgers or streams (default 1; 100 for recovery)")
+            description = "number of ledgers or streams (default: 1, or 100 for 'bench recovery')")
     private @Nullable Integer logs;
 
-    @Option(names = "--numbered", description = "number the appends to streams, so that each is stored once")
+    @Option(names = "--numbered", description = "make stream appends idempotent by giving them producer sequence numbers")
     private boolean numbered;
 
     @Option(
             names = "--proxy",
             paramLabel = "HOST:PORT",
             converter = ProxyAddressConverter.class,
-            description = "run the load again through this proxy of the cluster, for comparison; only for streams")
+            description = "repeat the benchmark through this proxy of the cluster, for comparison; requires --target stream")
     private @Nullable String proxy;
 
-    @Option(names = "--html", paramLabel = "FILE", description = "write the result as one self-contained page, too")
+    @Option(names = "--html", paramLabel = "FILE", description = "also write the result to this file as a self-contained HTML page")
     private @Nullable Path html;
 
     @Option(
             names = "--server-pids",
             paramLabel = "PID,…",
             split = ",",
-            description = "processes of this machine that are the servers of --metadata, to count what they use")
+            description = "ids of the local server processes of the --metadata cluster, to measure their resource usage")
     private List<Long> serverPids = List.of();
 
-    @Option(names = "--keep", description = "leave what was written in the cluster")
+    @Option(names = "--keep", description = "do not delete the benchmark's data from the cluster")
     private boolean keep;
 
     abstract LoadPlan plan();
@@ -122,21 +126,25 @@ abstract class BenchLoad implements Callable<Integer> {
         return logs == null ? logsUnlessGiven() : logs;
     }
 
-    /** A plan from options; what no client can do is refused as wrong usage. */
+    /**
+     * Builds the plan from the options.
+     *
+     * @throws IllegalArgumentException if the options exceed the limits of the client
+     */
     LoadPlan plan(@Nullable Integer window, @Nullable Double rate, long volume, Duration warmup, Duration duration) {
         DataSize size = load.size();
         if (size.bytes() > 4 << 20) {
             throw new IllegalArgumentException(
-                    "a size of %s is more than the 4MiB that one append may have".formatted(size));
+                    "a size of %s exceeds 4MiB, the maximum size of an append".formatted(size));
         }
         if (rate != null && !(rate > 0)) {
             throw new IllegalArgumentException(
-                    "a rate of %s appends nothing; give more than 0 a second".formatted(rate));
+                    "a rate of %s appends nothing; use a rate above 0".formatted(rate));
         }
         long fits = fits(Math.max(1, size.bytes()), Math.max(1, logs()));
         if (window != null && window > fits) {
             throw new IllegalArgumentException(
-                    "a window of %,d appends of %s is more than clients keep in flight for %d %ss; give at most %,d, or more of them"
+                    "a window of %,d appends of %s is more than the client keeps in flight for %d %ss; use at most %,d, or raise --ledgers"
                             .formatted(window, size, logs(), word(), fits));
         }
         long chosen = window != null ? window : rate != null ? fits : Math.min(fits, Math.max(WINDOW, logs()));
@@ -167,15 +175,17 @@ abstract class BenchLoad implements Callable<Integer> {
         if (throwAway() && metadata.onCommandLine()) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "%s starts a cluster and --metadata names one; give one of them"
+                    "%s starts a temporary cluster, but --metadata selects an existing one; use only one of them"
                             .formatted(local ? "--local" : "--data"));
         }
         try (ShutdownSignal ending = new ShutdownSignal()) {
             try {
                 return call(plan, ending);
             } catch (IOException | RuntimeException failure) {
-                if (ending.told()) { // and so the servers were, whatever else failed then
-                    System.err.println("daybook: interrupted; there is no result"); // before the process may end
+                if (ending.told()) {
+                    // The signal has also stopped the servers, so the failure is only a consequence of it.
+                    // Print the message here, because the process exits as soon as the shutdown signal is closed.
+                    System.err.println("daybook: interrupted; there is no result");
                     throw CommandFailure.quiet(ExitCode.INTERRUPTED, String.valueOf(failure.getMessage()));
                 }
                 throw failure;
@@ -197,12 +207,13 @@ abstract class BenchLoad implements Callable<Integer> {
                 report.print(output.json());
                 report = run(plan, cluster, settings.client(), watch, proxy);
             }
-            watch.close(); // its bar, before the result
+            // Remove the progress bar before the result is printed.
+            watch.close();
             report.print(output.json());
             List<String> ended = cluster.servers().ended();
             if (!ended.isEmpty()) {
                 System.err.printf(
-                        "daybook: %s ended while the load ran, which these figures show; their logs went with the cluster%n",
+                        "daybook: %s exited during the benchmark, which affects these results; the logs are deleted with the cluster%n",
                         String.join(" and ", ended));
             }
             if (html != null) {
@@ -211,7 +222,7 @@ abstract class BenchLoad implements Callable<Integer> {
             }
             String problem = report.result().problem();
             if (problem != null) {
-                throw new CommandFailure(ExitCode.PROBLEMS, "what was read is not what was acknowledged: " + problem);
+                throw new CommandFailure(ExitCode.PROBLEMS, "the data read back differs from the acknowledged appends: " + problem);
             }
             return ExitCode.OK;
         }
@@ -222,12 +233,12 @@ abstract class BenchLoad implements Callable<Integer> {
         if (option != null) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "%s is about a cluster that runs already, and here a throw-away one would be started; leave it out, or name the cluster with --metadata"
+                    "%s applies only to an existing cluster, but a temporary one would be started; omit the option, or select a cluster with --metadata"
                             .formatted(option));
         }
     }
 
-    /** Whether the options want a cluster of their own; without them one is made if there is no other. */
+    /** Returns whether the options ask for a temporary cluster. One is also started if no other cluster is found. */
     private boolean throwAway() {
         return local || load.data() != null;
     }
@@ -236,29 +247,33 @@ abstract class BenchLoad implements Callable<Integer> {
         if (proxy != null && (target == Target.LEDGER || throwAway())) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--proxy is about streams of a cluster that runs; add --target stream, and leave out --local and --data");
+                    "--proxy applies only to streams of an existing cluster; add --target stream, and omit --local and --data");
         }
         if (numbered && target == Target.LEDGER) {
-            throw new CommandFailure(ExitCode.USAGE, "--numbered is about streams; add --target stream");
+            throw new CommandFailure(ExitCode.USAGE, "--numbered applies only to streams; add --target stream");
         }
         if (html != null) {
             Path folder = html.toAbsolutePath().getParent();
             if (folder == null || !Files.isDirectory(folder) || !Files.isWritable(folder) || Files.isDirectory(html)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "--html %s cannot be written; name a file in a folder of yours".formatted(html));
+                        "--html %s cannot be written; choose a file in a writable directory".formatted(html));
             }
         }
         load.checkData();
         for (long pid : serverPids) {
             if (ProcessHandle.of(pid).isEmpty()) {
                 throw new CommandFailure(
-                        ExitCode.USAGE, "--server-pids names %d, which is no process of this machine".formatted(pid));
+                        ExitCode.USAGE, "--server-pids contains %d, which is not a process on this machine".formatted(pid));
             }
         }
     }
 
-    /** @param through a proxy to write and read with, or null */
+    /**
+     * Runs the workload once.
+     *
+     * @param proxyAddress the proxy to write and read through, or null to connect directly
+     */
     private BenchReport run(
             LoadPlan plan, BenchCluster cluster, ClientConfig config, BenchProgress watch, @Nullable String through) {
         try (Connection connection = Connection.open(cluster.uri(), config);

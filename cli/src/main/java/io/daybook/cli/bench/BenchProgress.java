@@ -6,7 +6,10 @@ import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.ShutdownSignal;
 import org.jspecify.annotations.Nullable;
 
-/** Shows how far a load is, on standard error, and ends it when the process is told to end. One thread. */
+/**
+ * Shows the progress of a benchmark on standard error, and cancels the benchmark when the process receives a shutdown
+ * signal. Not thread-safe.
+ */
 final class BenchProgress implements Watch, AutoCloseable {
     private final ShutdownSignal ending;
 
@@ -34,7 +37,7 @@ final class BenchProgress implements Watch, AutoCloseable {
         return ending.told();
     }
 
-    /** The same, for what has to be done in any case. */
+    /** Returns a view that shows progress but ignores the shutdown signal, for cleanup that must always finish. */
     Watch untold() {
         return new Watch() {
             @Override

@@ -21,9 +21,9 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ParseResult;
 
-/** The result of a load, told as a table, a line of JSON or a page. */
+/** Formats the result of a benchmark as a table, a line of JSON or an HTML page. */
 final class BenchReport {
-    private static final String UNKNOWN = "not known";
+    private static final String UNKNOWN = "unknown";
 
     private final LoadResult result;
     private final Map<String, Object> figures;
@@ -87,22 +87,22 @@ final class BenchReport {
         }
         if (has("readEntriesPerS")) {
             summary.put(
-                    "catching up",
+                    "catch-up reads",
                     "%,d %s/s, %s MB/s".formatted(number("readEntriesPerS").longValue(), recordsWord, text("readMBs")));
         }
         if (has("recoverSerialPerS")) {
-            summary.put("takeovers", "%s a second, one after the other".formatted(text("recoverSerialPerS")));
+            summary.put("takeovers", "%s per second, sequentially".formatted(text("recoverSerialPerS")));
         }
-        latency(plan.rate() > 0 ? "append, from due" : "append", "");
-        latency("delivery, from due", "e2e");
-        latency("last before a pause", "last");
+        latency(plan.rate() > 0 ? "append, from scheduled time" : "append", "");
+        latency("delivery, from scheduled time", "e2e");
+        latency("last append of a burst", "last");
         latency("takeover", "recover");
         if (has("cache")) {
-            summary.put("servers", text("cache").equals("cold") ? "restarted before reading" : "read as they were");
+            summary.put("servers", text("cache").equals("cold") ? "restarted before reading" : "not restarted");
         }
         summary.put(
                 "CPU",
-                "servers %s, client %s, together %s, without compilers %s a piece"
+                "servers %s, client %s, total %s, total without JIT %s per entry"
                         .formatted(
                                 micros("serverCpuUsPerEntry"),
                                 micros("clientCpuUsPerEntry"),
@@ -111,9 +111,9 @@ final class BenchReport {
         summary.put(
                 "disk",
                 has("diskReadPerByte")
-                        ? "%s bytes read for each delivered".formatted(text("diskReadPerByte"))
+                        ? "%s bytes read per byte delivered".formatted(text("diskReadPerByte"))
                         : has("diskWriteBytesPerEntry")
-                                ? "%,d bytes written a piece, %s MB/s"
+                                ? "%,d bytes written per entry, %s MB/s"
                                         .formatted(
                                                 number("diskWriteBytesPerEntry").longValue(), text("diskWriteMBs"))
                                 : UNKNOWN);
@@ -121,7 +121,7 @@ final class BenchReport {
         summary.put(
                 result.problem() == null ? "verified" : "DIFFERENT",
                 result.problem() == null
-                        ? "%,d %s read back: what was acknowledged, in order, every byte"
+                        ? "%,d %s read back; content and order match the acknowledged appends"
                                 .formatted(result.verified(), recordsWord)
                         : result.problem());
     }
@@ -173,7 +173,7 @@ final class BenchReport {
         return Objects.requireNonNullElse(ProgramInfo.version(), "not packaged");
     }
 
-    /** Which commit the source tree is at, where the program runs from one. */
+    /** Returns the Git commit of the source tree, if the program runs from one. */
     private static String source() {
         String home = System.getProperty("daybook.home");
         if (home == null) {
@@ -192,7 +192,10 @@ final class BenchReport {
         }
     }
 
-    /** What repeats it, even if another cluster could be used by then. */
+    /**
+     * Returns the command line that repeats this benchmark. For a temporary cluster it includes {@code --local}, so
+     * that the repetition does not pick up another cluster.
+     */
     private static String command(List<String> words, boolean throwAway) {
         List<String> all = new ArrayList<>(words);
         if (throwAway && words.stream().noneMatch(word -> word.equals("--local") || word.startsWith("--data"))) {

@@ -37,11 +37,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one load on either side. Each run has a cluster of its own, in a folder that goes with it; ZooKeeper is ours on both sides, so that it makes no
- * difference. Both sides have the same limits of memory, and else the options with which their own launchers start them.
+ * Runs a workload on Daybook or on BookKeeper for {@code bench compare}.
+ *
+ * <p>Each run starts its own cluster in a temporary directory. Both systems use Daybook's embedded ZooKeeper and the
+ * same memory limits, so that neither affects the result. Other JVM options are those of each system's own launcher.
  */
 final class ComparisonRunner {
-    // As much as the stock launcher gives
+    // The same limits as in BookKeeper's launcher.
     private static final List<String> SERVER_MEMORY = List.of("-Xmx1g", "-XX:MaxDirectMemorySize=2g");
     private static final List<String> CLIENT_MEMORY = List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g");
     private static final List<String> THEIRS = List.of(
@@ -63,11 +65,15 @@ final class ComparisonRunner {
     private final ClientOptions options;
     private final ShutdownSignal ending;
 
-    private final ShutdownActions stops = new ShutdownActions(); // of the run that is going on
+    // Stops the processes of the current run if this process is interrupted.
+    private final ShutdownActions stops = new ShutdownActions();
 
     /**
-     * @param half whether each side runs {@code plan}, a closed loop, only to find what half of its rate is, and then is measured at that
-     * @param options how our side's client writes
+     * Creates a runner.
+     *
+     * @param halfRate whether each system first runs the closed loop of {@code plan}, and is then measured at half the
+     *     rate that it reached
+     * @param options the settings of the Daybook client
      */
     ComparisonRunner(
             LoadPlan plan,
@@ -91,7 +97,7 @@ final class ComparisonRunner {
         Threads.onExit(stops::run);
     }
 
-    /** One run on Daybook; its figures by name. */
+    /** Runs the workload once on Daybook, and returns the measurements by name. */
     Map<String, Object> ours(int rep) throws IOException {
         return in("daybook", rep, folder -> {
             try (LocalCluster cluster = new LocalCluster(folder, ProgramInfo.MAIN_CLASS, bookies, SERVER_MEMORY);
@@ -104,7 +110,7 @@ final class ComparisonRunner {
         });
     }
 
-    /** One run on stock BookKeeper; its figures by the same names. */
+    /** Runs the workload once on BookKeeper, and returns the measurements under the same names as for Daybook. */
     Map<String, Object> theirs(int rep) throws IOException {
         return in("bookkeeper " + release.version(), rep, folder -> {
             try (LocalCluster metadata = new LocalCluster(folder, ProgramInfo.MAIN_CLASS, 0);
@@ -122,7 +128,7 @@ final class ComparisonRunner {
         });
     }
 
-    /** What is done in a folder. */
+    /** A benchmark run that keeps its files in the given directory. */
     private interface Run {
         Map<String, Object> in(Path folder) throws IOException;
     }
@@ -136,7 +142,8 @@ final class ComparisonRunner {
         try {
             return run.in(folder);
         } catch (IOException | RuntimeException failed) {
-            checkNotTold(); // and so the processes were, whatever else failed then
+            // A shutdown signal also stops the child processes. In that case, report the signal and not this failure.
+            checkNotTold();
             throw failed;
         } finally {
             stops.clear();
@@ -144,7 +151,7 @@ final class ComparisonRunner {
                 FileTrees.delete(folder);
             } catch (IOException e) {
                 System.err.println(
-                        "daybook: cannot remove %s (%s); remove it by hand".formatted(folder, FileReason.of(e)));
+                        "daybook: cannot remove %s (%s); remove it manually".formatted(folder, FileReason.of(e)));
             }
         }
     }
@@ -152,12 +159,13 @@ final class ComparisonRunner {
     private void checkNotTold() {
         if (ending.told() || stops.told()) {
             String told = "interrupted; there is no result";
-            System.err.println("daybook: " + told); // before the process may end
+            // Print the message here, because the process exits as soon as the shutdown signal is closed.
+            System.err.println("daybook: " + told);
             throw CommandFailure.quiet(ExitCode.INTERRUPTED, told);
         }
     }
 
-    /** A client of a cluster that runs. */
+    /** Runs a workload against a cluster that has been started. */
     private interface Client {
         Map<String, Object> run(LoadPlan load) throws IOException;
     }
@@ -167,7 +175,7 @@ final class ComparisonRunner {
         if (!half || !(figures.get("entriesPerS") instanceof Number most)) {
             return figures;
         }
-        System.err.printf("  it takes %,d a second; now half of that …%n", most.longValue());
+        System.err.printf("  reached %,d appends per second; now measuring at half that rate …%n", most.longValue());
         int outstandingMax = (int) LedgerLoad.inFlightMax(options.read().client(), plan.logs(), plan.size());
         figures = client.run(plan.atRate(Math.max(1, most.longValue() / 2), outstandingMax));
         figures.put(Comparison.MOST_KEY, most);
@@ -199,12 +207,12 @@ final class ComparisonRunner {
             figures = figures(line);
         }
         if (figures == null || client.exitCode() != 0) {
-            throw new IOException("the client ended without a result: " + client.lastWords());
+            throw new IOException("the client exited without a result: " + client.lastWords());
         }
         return figures;
     }
 
-    /** The numbers and words of one line of JSON; what is nested is left out. */
+    /** Parses a line of JSON, and returns its top-level numbers and strings. */
     static Map<String, Object> figures(String line) throws IOException {
         Map<String, Object> figures = new LinkedHashMap<>();
         try (JsonParser json = new JsonFactory().createParser(line)) {
@@ -228,7 +236,10 @@ final class ComparisonRunner {
         return servers.pids().stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** Stock processes leave their native libraries behind when they are killed; so let them do it where all goes in the end. */
+    /**
+     * Returns the JVM option that puts temporary files into {@code directory}. BookKeeper's processes leave their
+     * unpacked native libraries behind when they are killed, and this directory is deleted after the run.
+     */
     private static List<String> unpacksIn(Path folder) {
         return List.of("-Djava.io.tmpdir=" + folder.toAbsolutePath());
     }

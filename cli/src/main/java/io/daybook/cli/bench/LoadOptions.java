@@ -9,28 +9,28 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What all loads have: how large a record is, how it is kept, and where a throw-away cluster keeps it. */
+/** The options that all benchmarks share: the entry size, the replication, and the directory of a temporary cluster. */
 final class LoadOptions {
     @Option(
             names = "--size",
             paramLabel = "SIZE",
             defaultValue = "1KiB",
             description =
-                    "bytes of each entry or record, 8B to 4MiB, in comparisons to 1MiB (default ${DEFAULT-VALUE})")
+                    "size of each entry or record: 8B to 4MiB, or to 1MiB for 'bench compare' (default: ${DEFAULT-VALUE})")
     private DataSize size = DataSize.kibibytes(1);
 
     @Option(
             names = "--replication",
             paramLabel = "E/Qw/Qa",
             defaultValue = "3/3/2",
-            description = "bookies, copies, acknowledgements (default ${DEFAULT-VALUE})")
+            description = "ensemble size, write quorum and ack quorum (default: ${DEFAULT-VALUE})")
     private Replication replication = Replication.DEFAULT;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
             description =
-                    "start a throw-away cluster, with its folder in this one (default: the system's temporary folder); its disk is what is measured")
+                    "start a temporary cluster under this directory, and so measure its disk (default: the system's temporary directory)")
     private @Nullable Path data;
 
     DataSize size() {
@@ -41,16 +41,16 @@ final class LoadOptions {
         return replication;
     }
 
-    /** Where a throw-away cluster makes its folder; null for the system's temporary folder. */
+    /** Returns the parent directory of a temporary cluster, or null for the system's temporary directory. */
     @Nullable
     Path data() {
         return data;
     }
 
-    /** Refuses a folder in which no cluster can keep its data. */
+    /** Fails the command if {@code --data} is not a writable directory. */
     void checkData() {
         if (data != null && !(Files.isDirectory(data) && Files.isWritable(data))) {
-            throw new CommandFailure(ExitCode.USAGE, "--data %s is no folder that can be written to".formatted(data));
+            throw new CommandFailure(ExitCode.USAGE, "--data %s is not a writable directory".formatted(data));
         }
     }
 }

@@ -3,12 +3,19 @@ package io.daybook.cli.bench;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/** What has to end with this process because it would outlive it: processes of its own. Thread-safe. */
+/**
+ * Actions that must run when this process shuts down, such as stopping child processes that would outlive it.
+ * Thread-safe.
+ */
 final class ShutdownActions {
-    private final ArrayDeque<Runnable> stops = new ArrayDeque<>(); // guarded by this, as is the next one
+    // Both fields are guarded by this.
+    private final ArrayDeque<Runnable> stops = new ArrayDeque<>();
     private boolean told;
 
-    /** Runs {@code stop} when the process is told to end, at once if it was; before those that were added earlier. */
+    /**
+     * Registers an action, or runs it immediately if the shutdown has begun. Actions run in reverse order of
+     * registration.
+     */
     void add(Runnable stop) {
         synchronized (this) {
             if (!told) {
@@ -19,17 +26,17 @@ final class ShutdownActions {
         stop.run();
     }
 
-    /** All of them ended by themselves. */
+    /** Removes all actions without running them. */
     synchronized void clear() {
         stops.clear();
     }
 
-    /** Whether it was. */
+    /** Returns whether the shutdown has begun. */
     synchronized boolean told() {
         return told;
     }
 
-    /** The process is told to end. */
+    /** Runs all registered actions. Called by the shutdown hook. */
     void run() {
         List<Runnable> all;
         synchronized (this) {

@@ -35,10 +35,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code daybook bookie …}: storage servers. */
+/** {@code daybook bookie …}: runs and administers bookies. */
 @Command(
         name = "bookie",
-        description = "Bookies: the servers that store entries.",
+        description = "Runs and administers bookies, the servers that store entries.",
         subcommands = {
             BookieCommand.Start.class,
             BookieCommand.ListAll.class,
@@ -58,7 +58,7 @@ public final class BookieCommand extends CommandGroup {
 
     @Command(
             name = "start",
-            description = "Runs a bookie until it is interrupted; the first line of output says that it can be used.",
+            description = "Runs a bookie until it is interrupted. It prints a 'ready' line as soon as it accepts requests.",
             footer = {"", "Example: daybook bookie start --port 3181 --journal j --data d --set memory=1GiB"})
     static final class Start implements Callable<Integer> {
         @Mixin
@@ -128,14 +128,14 @@ public final class BookieCommand extends CommandGroup {
         private static void refuse(Path stock) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "%s holds the data of a BookKeeper bookie, which Daybook does not read; name another directory, or have the cluster copy that data first, as docs/operations.md says under 'From BookKeeper, bookie by bookie'"
+                    "%s holds the data of a BookKeeper bookie, which Daybook cannot read; use another directory, or re-replicate that data first, as docs/operations.md describes under 'From BookKeeper, bookie by bookie'"
                             .formatted(stock));
         }
     }
 
     @Command(
             name = "list",
-            description = "Prints the bookies of the cluster: those that are up, and those that are known but gone.",
+            description = "Lists the bookies of the cluster, including those that are down.",
             footer = {"", "Example: daybook bookie list -o json"})
     static final class ListAll extends ConnectedCommand {
         @Override

@@ -21,7 +21,10 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Commands that tell one bookie what to do, through metadata: it need not be up, and remembers. */
+/**
+ * Base class of the commands that control one bookie through the metadata store. The bookie need not be up, and the
+ * change persists across its restarts.
+ */
 abstract class BookieControlCommand extends SingleBookieCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -36,13 +39,13 @@ abstract class BookieControlCommand extends SingleBookieCommand {
             if (registered != null && !registered.takesOrders() && ofStock != null) {
                 throw new CommandFailure(
                         ExitCode.REFUSED,
-                        "bookie %s is a bookie of BookKeeper, which this command cannot reach; %s"
+                        "bookie %s runs BookKeeper, which does not support this command; %s"
                                 .formatted(bookie, ofStock));
             }
             if (!up && !registry.all(connection.loop()).join().contains(bookie)) {
                 throw new CommandFailure(
                         ExitCode.NOT_FOUND,
-                        "the cluster knows no bookie %s; see 'daybook bookie list'".formatted(bookie));
+                        "the cluster has no bookie %s; see 'daybook bookie list'".formatted(bookie));
             }
             prepare(connection);
             BookieOrderStore orders = new BookieOrderStore(connection.store(), connection.layout());
@@ -56,7 +59,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         return ExitCode.OK;
     }
 
-    /** Waits a little until the register shows what was ordered. */
+    /** Waits briefly until the bookie registry shows a requested read-only state. Returns false after a timeout. */
     private static boolean obeyed(BookieRegistry registry, BookieId bookie, BookieOrders now, Loop loop) {
         Promise<Boolean> shown = loop.promise();
         Runnable look = () -> {
@@ -77,19 +80,22 @@ abstract class BookieControlCommand extends SingleBookieCommand {
 
     abstract BookieOrders change(BookieOrders before);
 
-    /** How an operator gets the same from a bookie of BookKeeper, which reads no orders; null if it is the other bookies who obey. */
+    /**
+     * Returns how an operator gets the same effect on a BookKeeper bookie, which ignores these commands. Returns null
+     * if the command affects the other bookies rather than this one.
+     */
     abstract @Nullable String ofStock();
 
-    /** What the bookie does now. */
+    /** Describes the bookie's new state, as the predicate of a sentence. */
     abstract String done();
 
     @Command(
             name = "readonly",
             description =
-                    "Lets a bookie take no new entries, also after restarts; it still serves reads and takes part in recoveries.",
+                    "Makes a bookie read-only, also across restarts. It accepts no new entries, but still serves reads and takes part in ledger recovery.",
             footer = {"", "Example: daybook bookie readonly b1 --off"})
     static final class ReadOnly extends BookieControlCommand {
-        @Option(names = "--off", description = "let it take new entries again")
+        @Option(names = "--off", description = "make the bookie writable again")
         private boolean off;
 
         @Override
@@ -99,28 +105,28 @@ abstract class BookieControlCommand extends SingleBookieCommand {
 
         @Override
         String ofStock() {
-            return "set forceReadOnlyBookie=%s in its own configuration, and start it again".formatted(!off);
+            return "set forceReadOnlyBookie=%s in its configuration, and restart it".formatted(!off);
         }
 
         @Override
         String done() {
-            return off ? "takes new entries" : "takes no new entries";
+            return off ? "accepts new entries" : "accepts no new entries";
         }
     }
 
     @Command(
             name = "gc",
-            description = "Lets a bookie free the space of deleted ledgers at once, or not at all for now.",
+            description = "Triggers, suspends or resumes garbage collection on a bookie. Garbage collection frees the disk space of deleted ledgers.",
             footer = {"", "Example: daybook bookie gc b1"})
     static final class Collect extends BookieControlCommand {
         @ArgGroup
         private Choice choice = new Choice();
 
         static final class Choice {
-            @Option(names = "--suspend", description = "free nothing until --resume, also after restarts")
+            @Option(names = "--suspend", description = "suspend garbage collection until --resume, also across restarts")
             private boolean suspend;
 
-            @Option(names = "--resume", description = "go on as usual")
+            @Option(names = "--resume", description = "resume garbage collection")
             private boolean resume;
         }
 
@@ -133,22 +139,22 @@ abstract class BookieControlCommand extends SingleBookieCommand {
 
         @Override
         String ofStock() {
-            return "it frees space as its own configuration says";
+            return "its garbage collection follows its own configuration";
         }
 
         @Override
         String done() {
             return choice.suspend
-                    ? "frees no space of deleted ledgers"
-                    : choice.resume ? "frees the space of deleted ledgers" : "looks for deleted ledgers";
+                    ? "suspends garbage collection"
+                    : choice.resume ? "resumes garbage collection" : "starts a garbage collection";
         }
     }
 
     @Command(
             name = "maintenance",
             description = {
-                "Lets a bookie be away for a while without its copies being made anew, as when its machine gets a new system.",
-                "Once the time is over, it counts as lost if it is still away."
+                "Starts a maintenance window, in which a bookie can be down without its ledgers being re-replicated. Use it for planned work, such as an operating system upgrade.",
+                "If the bookie is still down when the window ends, it is treated as lost."
             },
             footer = {"", "Example: daybook bookie maintenance b1 --for 2h"})
     static final class Maintenance extends BookieControlCommand {
@@ -160,10 +166,10 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         private long untilMillis;
 
         static final class Choice {
-            @Option(names = "--for", paramLabel = "TIME", description = "how long at most, such as 2h (default 1h)")
+            @Option(names = "--for", paramLabel = "TIME", description = "length of the window, such as 2h (default: 1h)")
             private Duration time = Duration.ofHours(1);
 
-            @Option(names = "--end", description = "it is back, or counts as lost like any other")
+            @Option(names = "--end", description = "end the window now")
             private boolean end;
         }
 
@@ -183,7 +189,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
             return null;
         }
 
-        /** A local clock that is ahead would suspend repairs for too long. */
+        /** Uses the cluster's clock, because a local clock that is ahead would suspend repairs for too long. */
         @Override
         void prepare(Connection connection) {
             if (!choice.end) {
@@ -201,8 +207,8 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         @Override
         String done() {
             return choice.end
-                    ? "is not under maintenance any more"
-                    : "may be away for %s without its copies being made anew".formatted(Durations.format(choice.time));
+                    ? "is no longer under maintenance"
+                    : "may be down for %s without its ledgers being re-replicated".formatted(Durations.format(choice.time));
         }
     }
 }

@@ -17,8 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The process of a bookie. When disks fail, it ends; but where only the first of several storage directories is dead, without which no bookie runs since it has the index,
- * {@link #left} tells with which ones the bookie can start again.
+ * The {@link Host} of a bookie that runs as its own process.
+ *
+ * <p>A fatal storage failure normally halts the process. The exception is a failure of the first of several storage
+ * directories. That directory holds the index, so the running bookie cannot continue, but it can be restarted in the
+ * same process on the directories that {@link #survivingDirectories} returns.
  */
 final class BookieHost implements Host {
     private static final Logger LOG = LoggerFactory.getLogger(BookieHost.class);
@@ -32,7 +35,7 @@ final class BookieHost implements Host {
         this.directories = directories;
     }
 
-    /** Completes with the storage directories that work, should the others make the bookie stop. */
+    /** Returns a future that completes with the working storage directories if the bookie must restart on them. */
     CompletableFuture<List<Path>> left() {
         return left;
     }
@@ -56,7 +59,7 @@ final class BookieHost implements Host {
                 && !working.contains(directories.data())
                 && directories.allJournals().stream().allMatch(BookieHost::works)) {
             LOG.error(
-                    "storage directory {} has failed: {}. The bookie starts again without it, and copies of what it had are asked of other bookies. Replace the disk, then restart the bookie with bookie.accept-data-loss",
+                    "storage directory {} has failed: {}. The bookie restarts without it, and its entries are re-replicated from other bookies. Replace the disk, then restart the bookie with bookie.accept-data-loss",
                     directories.data(),
                     reason);
             left.complete(working);
@@ -65,7 +68,7 @@ final class BookieHost implements Host {
         }
     }
 
-    /** Found out by writing; a full disk is no dead one. */
+    /** Tests a directory by writing a file to it. A full disk counts as working. */
     private static boolean works(Path directory) {
         Path trial = directory.resolve("trial.new");
         try (FileChannel file = FileChannel.open(trial, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

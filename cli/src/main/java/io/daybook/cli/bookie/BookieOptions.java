@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Which bookie a command of its own machine means: its configuration, and the options that are above it. */
+/** The options of commands that run on a bookie's machine: its configuration file, and overrides of single settings. */
 final class BookieOptions {
     @Mixin
     private final MetadataOption metadata = new MetadataOption();
@@ -19,21 +19,23 @@ final class BookieOptions {
     @Mixin
     private final ConfigOptions config = new ConfigOptions();
 
-    @Option(names = "--port", paramLabel = "PORT", description = "port to listen on, 0 for any free one (default 3181)")
+    @Option(names = "--port", paramLabel = "PORT", description = "port to listen on, or 0 for any free port (default: 3181)")
     private @Nullable Integer port;
 
-    @Option(names = "--journal", paramLabel = "DIR", description = "directory of the journal")
+    @Option(names = "--journal", paramLabel = "DIR", description = "journal directory")
     private @Nullable Path journal;
 
-    @Option(names = "--data", paramLabel = "DIR", description = "directory of entry logs and index")
+    @Option(names = "--data", paramLabel = "DIR", description = "directory for the entry logs and the index")
     private @Nullable Path data;
 
-    /** The configuration of a bookie that is to start. */
+    /** Returns the configuration for starting the bookie, and prints the warnings about it. */
     BookieConfig toStart() {
         return config.bookieToStart(flags(Map.of()));
     }
 
-    /** The configuration of a bookie whose files are looked at, with {@code more} above it. */
+    /**
+     * Returns the configuration for inspecting the bookie's files. {@code overrides} takes precedence over all else.
+     */
     BookieConfig read(Map<String, String> more) {
         return config.bookie(flags(more));
     }

@@ -19,16 +19,16 @@ import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
 /**
- * Passes the damage that {@code bookie inspect} has found to the cluster, as a scrub request. At its next start the
- * bookie stops counting those copies and has them repaired. The bookie's files are not changed.
+ * Reports the damage that {@code bookie inspect} has found to the cluster, as a scrub request. At its next start, the
+ * bookie marks the damaged ledgers as suspect and requests their repair. The bookie's files are not changed.
  */
 final class DamageReport {
     private DamageReport() {}
 
     /**
-     * Sends the report. A failure is printed and does not fail the command, which also works without a cluster.
+     * Sends the report. A failure is printed but does not fail the command, which must also work without a cluster.
      *
-     * @param ledgers those that are known to be damaged; the scrub finds the others
+     * @param ledgers the ledgers that are known to be damaged; the scrub finds any others
      */
     static void send(BookieConfig config, Collection<LedgerId> ledgers) {
         try {
@@ -47,7 +47,7 @@ final class DamageReport {
                         .join();
             }
             System.err.printf(
-                    "the damage is reported to the cluster; bookie %s has it repaired at its next start%n",
+                    "the damage is reported to the cluster; bookie %s requests the repair at its next start%n",
                     identity.bookie());
         } catch (IOException unreadable) {
             warn("the bookie's identity cannot be read: " + unreadable);

@@ -22,11 +22,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook bookie decommission}: the cluster forgets a bookie that nothing needs. */
+/** {@code daybook bookie decommission}: removes a bookie that no ledger needs from the cluster's metadata. */
 @Command(
         name = "decommission",
         description = {
-            "Has the cluster forget a bookie that is stopped and empty, or was lost and repaired.",
+            "Removes a bookie from the cluster. The bookie must be stopped, and either drained or lost and fully re-replicated.",
             "The bookie cannot start again with its old directories. The command first reads one copy of every entry in the cluster. It exits with 6 if an entry has no readable copy, or if a ledger still needs the bookie."
         },
         footer = {"", "Example: daybook bookie decommission b1"})
@@ -34,7 +34,7 @@ final class DecommissionCommand extends SingleBookieCommand {
     @Mixin
     private final DryRunOptions dryRun = new DryRunOptions();
 
-    @Option(names = "--no-verify", description = "do not read the entries of the cluster first")
+    @Option(names = "--no-verify", description = "skip the check that every entry in the cluster has a readable copy")
     private boolean noVerify;
 
     @Override
@@ -47,7 +47,8 @@ final class DecommissionCommand extends SingleBookieCommand {
     }
 
     /**
-     * Has the cluster forget a bookie. Fails the command if a ledger still needs it.
+     * Deletes the bookie's cookie and pending commands from the metadata. Fails the command if a ledger still needs the
+     * bookie.
      *
      * @param verify whether to check first that every entry in the cluster has a readable copy
      */
@@ -65,7 +66,7 @@ final class DecommissionCommand extends SingleBookieCommand {
                     .collect(Collectors.joining(", "));
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "%d ledgers still need bookie %s, such as %s; 'daybook bookie replace %s' has them copied first"
+                    "%d ledgers still need bookie %s, such as %s; 'daybook bookie replace %s' re-replicates them first"
                             .formatted(left.ledgers(), bookie, examples, bookie));
         }
         if (!left.certain()) {
@@ -74,8 +75,9 @@ final class DecommissionCommand extends SingleBookieCommand {
         if (verify) {
             OtherCopiesCheck.proveAll(access, bookie, output);
         }
-        cookie(access, bookie); // it may have been started meanwhile
-        if (dryRun.proceed("forget bookie " + bookie)) {
+        // Check again that the bookie is down, since it may have been started during the verification.
+        cookie(access, bookie);
+        if (dryRun.proceed("decommission bookie " + bookie)) {
             WriteOutcome outcome = new CookieStore(
                             access.store(), access.store().cluster())
                     .delete(bookie, cookie.version(), loop)
@@ -83,21 +85,21 @@ final class DecommissionCommand extends SingleBookieCommand {
             if (!(outcome instanceof WriteOutcome.Applied)) {
                 throw new CommandFailure(
                         ExitCode.REFUSED,
-                        "bookie %s was started or changed just now; run this again".formatted(bookie));
+                        "bookie %s was started or changed during the command; run the command again".formatted(bookie));
             }
             new BookieOrderStore(access.store(), access.store().cluster())
                     .change(bookie, before -> BookieOrders.NONE, loop)
                     .join();
-            System.err.printf("bookie %s is forgotten; its directories may be deleted%n", bookie);
+            System.err.printf("bookie %s is decommissioned; its directories may be deleted%n", bookie);
         }
     }
 
-    /** What binds a bookie to the cluster; fails the command if the bookie is up or unknown. */
+    /** Returns the bookie's cookie. Fails the command if the bookie is up or unknown. */
     static Versioned<Cookie> cookie(RepairAccess access, BookieId bookie) {
         if (access.registry().members().find(bookie) != null) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "bookie %s is up; empty it with 'daybook bookie drain %s', stop it, and run this again"
+                    "bookie %s is up; empty it with 'daybook bookie drain %s', stop it, and run this command again"
                             .formatted(bookie, bookie));
         }
         Versioned<Cookie> cookie = new CookieStore(
@@ -106,7 +108,7 @@ final class DecommissionCommand extends SingleBookieCommand {
                 .join();
         if (cookie == null) {
             throw new CommandFailure(
-                    ExitCode.NOT_FOUND, "the cluster knows no bookie %s; see 'daybook bookie list'".formatted(bookie));
+                    ExitCode.NOT_FOUND, "the cluster has no bookie %s; see 'daybook bookie list'".formatted(bookie));
         }
         return cookie;
     }

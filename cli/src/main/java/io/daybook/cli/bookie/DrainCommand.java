@@ -1,7 +1,7 @@
 package io.daybook.cli.bookie;
 
 import io.daybook.base.config.DataSize;
-import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.repair.Drain;
@@ -20,12 +20,12 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code daybook bookie drain}: empties a bookie before it is taken away. */
+/** {@code daybook bookie drain}: moves all ledgers off a bookie, so that it can be removed. */
 @Command(
         name = "drain",
         description = {
             "Moves all copies of a bookie to other bookies, so that it can be removed.",
-            "The bookie becomes read-only and serves its copies until they have moved. Writers leave it by themselves, even if they are idle. If the command is interrupted, the work continues; run it again to see the progress."
+            "The bookie becomes read-only and serves its copies until they have moved. Writers replace it in their ensembles automatically, even if they are idle. If the command is interrupted, the drain continues; run the command again to see its progress."
         },
         footer = {"", "Example: daybook bookie drain b1 --dry-run"})
 final class DrainCommand extends SingleBookieCommand {
@@ -34,7 +34,7 @@ final class DrainCommand extends SingleBookieCommand {
     /** After this many polls without progress, the command says what it is waiting for. */
     private static final int STALLED_POLLS = 4;
 
-    @Option(names = "--dry-run", description = "only say what there is to do")
+    @Option(names = "--dry-run", description = "print how much data would be moved, and change nothing")
     private boolean dryRun;
 
     @Override
@@ -45,13 +45,14 @@ final class DrainCommand extends SingleBookieCommand {
             if (up == null) {
                 throw new CommandFailure(
                         ExitCode.NOT_FOUND,
-                        "bookie %s is not up; what a lost bookie had is made anew without this command"
+                        "bookie %s is not up; the ledgers of a lost bookie are re-replicated automatically"
                                 .formatted(bookie));
             }
-            if (!dryRun && !up.takesOrders() && !up.readOnly()) { // it would never get empty
+            if (!dryRun && !up.takesOrders() && !up.readOnly()) {
+                // A BookKeeper bookie cannot be made read-only from here, so it would never become empty.
                 throw new CommandFailure(
                         ExitCode.REFUSED,
-                        "bookie %s is a bookie of BookKeeper, and takes new entries; start it again with forceReadOnlyBookie=true in its configuration, then run this again"
+                        "bookie %s runs BookKeeper and still accepts new entries; restart it with forceReadOnlyBookie=true in its configuration, then run this command again"
                                 .formatted(bookie));
             }
             if (!dryRun) {
@@ -70,24 +71,24 @@ final class DrainCommand extends SingleBookieCommand {
                 }
                 follow(drain, all, access);
                 System.out.println(
-                        "bookie %s is empty: stop it, then 'daybook bookie decommission %s'".formatted(bookie, bookie));
+                        "bookie %s is empty: stop it, then run 'daybook bookie decommission %s'".formatted(bookie, bookie));
             }
             return ExitCode.OK;
         }
     }
 
-    /** Nobody copies anything while it is off. */
+    /** Fails the command if repair is switched off, because no ledger would be copied. */
     static void checkRepairIsOn(RepairAccess access) {
         if (!new RepairSwitch(access.store(), access.store().cluster())
                 .on(access.home().loop())
                 .join()) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "nothing is copied while the repair of this cluster is off; first run 'daybook cluster repair --on'");
+                    "repair is switched off for this cluster, so nothing can be copied; run 'daybook cluster repair --on' first");
         }
     }
 
-    /** Says how much there is to move; fails the command if the other bookies cannot take it. */
+    /** Prints and returns how much data has to move. Fails the command if there are too few other writable bookies. */
     static Drain.Left survey(Drain drain, BookieId bookie, RepairAccess access) {
         Drain.Left all = drain.step(true).join();
         long others = access.registry().members().writable().keySet().stream()
@@ -96,11 +97,11 @@ final class DrainCommand extends SingleBookieCommand {
         if (all.bookiesNeeded() > others) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "ledgers of bookie %s are spread over %d bookies, and only %d others take entries; start more first"
+                    "ledgers of bookie %s have ensembles of %d bookies, but only %d other bookies are writable; start more bookies first"
                             .formatted(bookie, all.bookiesNeeded(), others));
         }
         System.out.printf(
-                "%d ledgers with up to %s are on bookie %s, %d of them still written to%n",
+                "%d ledgers with up to %s are on bookie %s, %d of them still open%n",
                 all.ledgers(), DataSize.bytes(all.bytes()), bookie, all.open());
         return all;
     }
@@ -116,7 +117,10 @@ final class DrainCommand extends SingleBookieCommand {
         } while (left > 0);
     }
 
-    /** Shows progress until the drain ends or stalls, when an estimate would only grow. Returns the ledgers left. */
+    /**
+     * Shows a progress bar until the drain ends or stalls, and returns the number of ledgers left. During a stall, the
+     * bar's estimate would only grow.
+     */
     private static int followProgress(Drain drain, int total, RepairAccess access) {
         try (Progress progress = new Progress("moving", "ledgers", total, SystemClock.INSTANCE)) {
             // A step marks all ledgers, which can take long. The first ones move in the meantime.
@@ -124,8 +128,7 @@ final class DrainCommand extends SingleBookieCommand {
             long movedBefore = drain.moved().join();
             long shown = 0;
             while (!marking.isDone()) {
-                pause(access.home().loop());
-                shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
+                Async.delay(access.home().loop(), LOOK).join(); shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
             }
             Drain.Left left = marking.join();
             int stalled = 0;
@@ -139,7 +142,10 @@ final class DrainCommand extends SingleBookieCommand {
         }
     }
 
-    /** Copying a large ledger takes a while, but a live writer leaves the bookie within one poll. */
+    /**
+     * Returns whether the drain has stalled. Copying a large ledger may take several polls, but if only open ledgers
+     * are left, their live writers replace the bookie within one poll.
+     */
     private static boolean isStalled(Drain.Left left, int pollsWithoutProgress) {
         return pollsWithoutProgress >= (left.open() == left.ledgers() ? 1 : STALLED_POLLS);
     }
@@ -151,7 +157,10 @@ final class DrainCommand extends SingleBookieCommand {
         return Math.max(shown, done);
     }
 
-    /** Says what the drain is waiting for, whenever that changes, until a ledger has moved. Returns the ledgers left. */
+    /**
+     * Waits until a ledger has moved, and returns the number of ledgers left. Prints the reasons for the wait whenever
+     * they change.
+     */
     private static int awaitProgress(Drain drain, int stalledAt, RepairAccess access) {
         List<String> printed = List.of();
         int left = stalledAt;
@@ -170,7 +179,7 @@ final class DrainCommand extends SingleBookieCommand {
         return left;
     }
 
-    /** Says why a ledger has not moved yet, and what an operator can do about it. */
+    /** Describes why a ledger has not moved yet, and what an operator can do about it. */
     static String explain(Drain.Pending pending, LedgerOwners.Use use) {
         String reason;
         if (!pending.obstacle().isEmpty()) {
@@ -179,11 +188,11 @@ final class DrainCommand extends SingleBookieCommand {
             reason = "its entries are being copied";
         } else if (use.hasLiveWriter()) {
             reason =
-                    "its writer has not left the bookie yet; if it does not, 'daybook ledger recover %s' makes it continue in a new segment"
+                    "its writer has not replaced the bookie yet; if it does not, 'daybook ledger recover %s' makes it continue in a new segment"
                             .formatted(pending.ledger());
         } else {
             reason =
-                    "it is open, and no writer has left the bookie; if its writer has stopped, close it with 'daybook ledger recover %s', which would fence a live one"
+                    "it is open, and no writer has replaced the bookie; if its writer has stopped, close it with 'daybook ledger recover %s', which fences a writer that is still running"
                             .formatted(pending.ledger());
         }
         return use.describe(pending.ledger()) + ": " + reason;
@@ -191,13 +200,8 @@ final class DrainCommand extends SingleBookieCommand {
 
     private static Drain.Left poll(Drain drain, RepairAccess access) {
         checkRepairIsOn(access);
-        pause(access.home().loop());
-        return drain.step(false).join();
+        Async.delay(access.home().loop(), LOOK).join(); return drain.step(false).join();
     }
 
-    private static void pause(Loop loop) {
-        Promise<Void> pause = loop.promise();
-        loop.schedule(LOOK.toNanos(), () -> pause.complete(null));
-        pause.join();
-    }
+    
 }

@@ -13,11 +13,11 @@ import java.util.Objects;
 import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Tells people why a bookie may not start as who it is: what was compared, and the command that helps. */
+/** Explains why a bookie's identity check failed: the identities that were compared, and the command that fixes it. */
 final class IdentityReport {
     private IdentityReport() {}
 
-    /** What each place says, side by side. */
+    /** Returns a table with the identity found in each source: directories, configuration and metadata. */
     static Table table(List<IdentityClaim> claims) {
         Table table = new Table("where", "bookie", "cluster", "incarnation", "generation", "id");
         for (IdentityClaim claim : claims) {
@@ -32,14 +32,16 @@ final class IdentityReport {
         return table;
     }
 
-    /** Why, what to do, and if a command does it, that one, with the options of {@code asked}. */
+    /**
+     * Returns the refusal's message. If a command fixes the problem, appends it with the options of {@code invoked}.
+     */
     static String sentence(Refused refusal, CommandSpec asked) {
         return refusal.command().isEmpty()
                 ? String.valueOf(refusal.getMessage())
                 : refusal.getMessage() + ": " + SuggestedCommand.of(asked, refusal.command(), Set.of());
     }
 
-    /** The end of a command that was to start a bookie. */
+    /** Returns the failure for a command that could not start the bookie, with the table of identities. */
     static CommandFailure failure(Refused refusal, CommandSpec asked) {
         ByteArrayOutputStream table = new ByteArrayOutputStream();
         table(refusal.claims()).print(new PrintStream(table, true, StandardCharsets.UTF_8), false);

@@ -39,10 +39,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook bookie inspect …}: what is in the files of a bookie that does not run. */
+/** {@code daybook bookie inspect …}: checks the files of a stopped bookie. */
 @Command(
         name = "inspect",
-        description = "Checks the files of a stopped bookie without changing them; exits 7 if something is wrong.",
+        description = "Checks the files of a stopped bookie without changing them. Exits with 7 if it finds a problem.",
         subcommands = {
             InspectCommand.OfJournal.class,
             InspectCommand.OfEntryLogs.class,
@@ -51,7 +51,7 @@ import picocli.CommandLine.Option;
         })
 final class InspectCommand extends CommandGroup {
 
-    /** What the commands take. */
+    /** Base class of the commands that inspect one kind of file. */
     abstract static class Base implements Callable<Integer> {
         @Mixin
         private final BookieOptions options = new BookieOptions();
@@ -59,7 +59,7 @@ final class InspectCommand extends CommandGroup {
         @Mixin
         private final OutputOptions output = new OutputOptions();
 
-        @Option(names = "--ledger", paramLabel = "ID", description = "only what concerns this ledger")
+        @Option(names = "--ledger", paramLabel = "ID", description = "show only the data of this ledger")
         @Nullable
         Long ledger;
 
@@ -70,7 +70,7 @@ final class InspectCommand extends CommandGroup {
             }
         }
 
-        /** Prints what it finds; false if something is wrong. */
+        /** Prints the findings, and returns false if there is a problem. */
         abstract boolean inspect(StoppedBookie bookie) throws IOException;
 
         void print(Table table) {
@@ -80,16 +80,16 @@ final class InspectCommand extends CommandGroup {
 
     @Command(
             name = "journal",
-            description = "Prints the journal's files, what a start would replay, and how the journal ends.",
+            description = "Lists the journal files, the records that the bookie would replay at startup, and the state of the journal's end.",
             footer = {
                 "",
-                "END is CLEAN, TORN (a group was being written and never acknowledged: no loss), or DAMAGED (acknowledged records may be lost).",
+                "The 'end' column is CLEAN, TORN (the last write was incomplete and never acknowledged, so nothing is lost) or DAMAGED (acknowledged records may be lost).",
                 "",
                 "Example: daybook bookie inspect journal --journal /disk1/journal --data /disk2/data"
             })
     static final class OfJournal extends Base {
 
-        /** What was found in one file. */
+        /** The records found in one journal file. */
         private static final class Found {
             private final TreeSet<JournalPosition> groups = new TreeSet<>();
             private final TreeMap<Kind, EntryIdRanges> ofLedger = new TreeMap<>();
@@ -162,11 +162,11 @@ final class InspectCommand extends CommandGroup {
 
     @Command(
             name = "entrylog",
-            description = "Checks every block of the entry logs, and that each file is there that must be.",
+            description = "Verifies every block of the entry logs, and checks that no entry log is missing.",
             footer = {
                 "",
-                "STATE is WHOLE, DAMAGED, MISSING, or UNLISTED (left by a flush that did not end; the journal has its entries).",
-                "Damage is reported to the cluster, so that the bookie has it repaired at its next start.",
+                "The 'state' column is WHOLE, DAMAGED, MISSING or UNLISTED (left by an incomplete flush; the entries are still in the journal).",
+                "Damage is reported to the cluster, so that the bookie requests the repair at its next start.",
                 "",
                 "Example: daybook bookie inspect entrylog --config bookie.yaml --ledger 7"
             })
@@ -195,8 +195,8 @@ final class InspectCommand extends CommandGroup {
             if (files.manifest().copies() < 2 && !files.all().isEmpty()) {
                 System.err.println(
                         files.manifest().copies() == 0
-                                ? "no copy of the manifest can be read: files may be missing of which nobody knows"
-                                : "one copy of the manifest cannot be read; the next start writes it again");
+                                ? "no copy of the manifest can be read, so missing entry logs cannot be detected"
+                                : "one copy of the manifest cannot be read; the bookie rewrites it at its next start");
                 fine &= files.manifest().copies() == 1;
             }
             return fine;
@@ -247,10 +247,10 @@ final class InspectCommand extends CommandGroup {
 
     @Command(
             name = "index",
-            description = "Compares the index with the entry logs that it is made from.",
+            description = "Compares the index with the entry logs that it is built from.",
             footer = {
                 "",
-                "STATE is EQUAL, BEHIND (the next start adds the newest files), or DIFFERENT (delete the folder index: the next start makes it again).",
+                "The 'state' column is EQUAL, BEHIND (the bookie indexes the newest files at its next start) or DIFFERENT (delete the 'index' directory, and the bookie rebuilds it at its next start).",
                 "",
                 "Example: daybook bookie inspect index --config bookie.yaml"
             })

@@ -39,14 +39,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code daybook bookie inspect identity}: whether a bookie would be let start, tried with the check of the start itself. */
+/**
+ * {@code daybook bookie inspect identity}: checks whether a bookie would be allowed to start, by running its startup
+ * identity check against read-only metadata.
+ */
 @Command(
         name = "identity",
         description =
-                "Compares what configuration, directories and metadata say of a bookie, running or not, and says what to do where they differ.",
+                "Compares a bookie's identity in its configuration, its directories and the metadata, and says what to do if they differ. The bookie may be running.",
         footer = {"", "Example: daybook bookie inspect identity --config bookie.yaml"})
 final class InspectIdentity implements Callable<Integer> {
-    private static final BookieId NEW = new BookieId("a.new.bookie"); // of which nobody knows
+    // A placeholder id that the metadata does not contain.
+    private static final BookieId NEW = new BookieId("a.new.bookie");
 
     @Mixin
     private final BookieOptions options = new BookieOptions();
@@ -60,7 +64,7 @@ final class InspectIdentity implements Callable<Integer> {
 
     private final List<IdentityClaim> claims = new ArrayList<>();
 
-    /** What the check of a start came to. */
+    /** The outcome of the startup check. */
     private record Verdict(boolean fine, String sentence) {}
 
     @Override
@@ -130,7 +134,7 @@ final class InspectIdentity implements Callable<Integer> {
         return tryStart(id == null ? NEW : config.id(), bookie, places);
     }
 
-    /** Where a start would look, of which nothing is changed. */
+    /** Returns the environment for a trial of the startup check, in which the metadata store is read-only. */
     static Identity.Places places(StoppedBookie bookie, Connection connection) {
         BookieConfig config = bookie.config();
         ReadOnlyStore store = new ReadOnlyStore(connection.store());
@@ -141,7 +145,7 @@ final class InspectIdentity implements Callable<Integer> {
         return new Identity.Places(cluster, store, bookie.disk(), new SecureEntropy(), bookie.loop(), address);
     }
 
-    /** What the cluster knows of a bookie beside its cookie; null if it has none, or is one of BookKeeper. */
+    /** Reads a bookie's identity from the metadata. Returns null for an unknown bookie or a BookKeeper bookie. */
     static @Nullable BookieIdentity identity(BookieId bookie, MetaStore store, ClusterLayout cluster, Loop loop) {
         Node node = store.getLinearizable(BookieIdentity.path(cluster, bookie), loop)
                 .join();
@@ -151,7 +155,7 @@ final class InspectIdentity implements Callable<Integer> {
     private Verdict tryStart(@Nullable BookieId configured, StoppedBookie bookie, Identity.Places places) {
         try {
             Identity identity = bookie.await(() -> Identity.establish(configured, bookie.layout(), false, places));
-            return new Verdict(true, identity.loss() ? "a start goes on without what was lost" : "all agree");
+            return new Verdict(true, identity.loss() ? "the bookie will start without the data that it lost" : "all agree");
         } catch (CompletionException failure) {
             Throwable cause = Futures.cause(failure);
             if (cause instanceof ReadOnlyStore.WouldChange) {
@@ -159,8 +163,8 @@ final class InspectIdentity implements Callable<Integer> {
                 return new Verdict(
                         true,
                         used
-                                ? "a start writes the identity of these directories to the metadata"
-                                : "a start makes a new bookie of these directories");
+                                ? "the bookie will write the identity of these directories to the metadata when it starts"
+                                : "a new bookie will be created in these directories at the first start");
             }
             if (cause instanceof BookieException.Refused refusal) {
                 return new Verdict(false, IdentityReport.sentence(refusal, spec));

@@ -12,12 +12,12 @@ import io.daybook.ledger.metadata.BookieOrderStore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code daybook bookie recover}: what a bookie had that is down is made anew on others at once. */
+/** {@code daybook bookie recover}: immediately re-replicates the ledgers of a bookie that is down. */
 @Command(
         name = "recover",
         description = {
-            "Has everything that a bookie had copied to other bookies now, without waiting until it has been away for 'bookie.repair.lost-after'.",
-            "The bookie may return under its name afterwards; 'bookie replace' has the cluster forget it, too. It first asks the other bookies for a copy of every entry. If one is missing, it prints where, changes nothing and exits 6. If it is interrupted, the copying goes on; run it again to see how far it is."
+            "Re-replicates the ledgers of a bookie that is down, without waiting for bookie.repair.lost-after.",
+            "The bookie may return with the same id afterwards; to also decommission it, use 'bookie replace'. The command first checks that the other bookies have a copy of every entry. If a copy is missing, it lists the entries, changes nothing and exits with 6. If the command is interrupted, the re-replication continues; run the command again to see its progress."
         },
         footer = {"", "Example: daybook bookie recover b1 --dry-run"})
 final class RecoverCommand extends SingleBookieCommand {
@@ -34,9 +34,12 @@ final class RecoverCommand extends SingleBookieCommand {
     }
 
     /**
-     * Has everything copied that a bookie had which is down; fails the command if it may have the only copy of an entry. Returns false, with nothing done, for a dry run.
+     * Re-replicates all ledgers of a bookie that is down, and waits until that is done. Fails the command if the bookie
+     * may have the only copy of an entry.
      *
-     * @param forGood whether the bookie is forgotten then, and takes nothing new should it come back meanwhile
+     * @param permanent whether the bookie will be decommissioned; if so, it is made read-only in case it returns
+     *     meanwhile
+     * @return false for a dry run, which changes nothing
      */
     static boolean copy(
             RepairAccess access, BookieId bookie, boolean forGood, DryRunOptions dryRun, OutputOptions output) {
@@ -44,15 +47,16 @@ final class RecoverCommand extends SingleBookieCommand {
         OtherCopiesCheck.prove(access, bookie, output, "delete these ledgers");
         Drain drain = Drain.ofLost(access, bookie);
         Drain.Left all = DrainCommand.survey(drain, bookie, access);
-        if (!dryRun.proceed(forGood ? "copy them, and forget bookie " + bookie : "copy them")) {
+        if (!dryRun.proceed(forGood ? "re-replicate them, and decommission bookie " + bookie : "re-replicate them")) {
             return false;
         }
         DrainCommand.checkRepairIsOn(access);
         new BookieOrderStore(access.store(), access.store().cluster())
                 .change(
                         bookie,
+                        // End any maintenance window, which would delay the repair.
                         before -> before.withReadOnly(forGood || before.readOnly())
-                                .withMaintenance(0), // nobody waits for it any more
+                                .withMaintenance(0),
                         access.home().loop())
                 .join();
         DrainCommand.follow(drain, all, access);

@@ -27,22 +27,25 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook bookie rejoin}: lets a bookie that lost disks come back under its name, if nothing is lost with them. */
+/**
+ * {@code daybook bookie rejoin}: allows a bookie that has lost disks to start with its old id, provided that other
+ * bookies have all its entries.
+ */
 @Command(
         name = "rejoin",
         description = {
-            "Lets a stopped bookie that has lost some or all of its disks start again under its name, with empty directories in their place.",
-            "It first reads every entry that this bookie had from the other bookies, and verifies its checksum. If one has no intact copy, it prints where, changes nothing and exits 6. After the start the cluster copies the entries back."
+            "Allows a stopped bookie that has lost some or all of its disks to start again with the same id and empty directories.",
+            "The command first reads every entry of this bookie from the other bookies, and verifies its checksum. If an entry has no intact copy, it lists the entries, changes nothing and exits with 6. After the bookie starts, the cluster copies the entries back to it."
         },
         footer = {"", "Example: daybook bookie rejoin b1 --config bookie.yaml"})
 final class RejoinCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "BOOKIE",
-            description = "id or address of the bookie, as 'daybook bookie list' prints them")
+            description = "id or address of the bookie, as shown by 'daybook bookie list'")
     private String name = "";
 
-    @Option(names = "--off", description = "let it start only with its data again")
+    @Option(names = "--off", description = "withdraw the permission, so that the bookie starts only with its data")
     private boolean off;
 
     @Mixin
@@ -78,7 +81,7 @@ final class RejoinCommand implements Callable<Integer> {
                 if (known == null) {
                     throw new CommandFailure(
                             ExitCode.NOT_FOUND,
-                            "the cluster knows no bookie %s of Daybook; see 'daybook bookie list'".formatted(bookie));
+                            "the cluster has no Daybook bookie %s; see 'daybook bookie list'".formatted(bookie));
                 }
                 if (!lacksData(bookie, stopped, places)) {
                     System.err.printf("bookie %s has all its directories; start it%n", bookie);
@@ -103,7 +106,10 @@ final class RejoinCommand implements Callable<Integer> {
                 .join();
     }
 
-    /** Whether a start is refused because of lost data; fails the command if it is for another reason. */
+    /**
+     * Returns whether the bookie would refuse to start because of lost data. Fails the command if there is another
+     * reason.
+     */
     private static boolean lacksData(BookieId bookie, StoppedBookie stopped, Identity.Places places) {
         if (refusal(bookie, false, stopped, places) == null) {
             return false;
@@ -115,7 +121,7 @@ final class RejoinCommand implements Callable<Integer> {
         return true;
     }
 
-    /** Why the bookie would not start; null if it would. */
+    /** Returns the reason why the bookie would refuse to start, or null if it would start. */
     private static BookieException.@Nullable Refused refusal(
             BookieId bookie, boolean lossAccepted, StoppedBookie stopped, Identity.Places places) {
         try {
@@ -124,7 +130,8 @@ final class RejoinCommand implements Callable<Integer> {
         } catch (CompletionException failure) {
             Throwable cause = Futures.cause(failure);
             if (cause instanceof ReadOnlyStore.WouldChange) {
-                return null; // it was never used
+                // The directories were never used, so the bookie would start by writing a new identity.
+                return null;
             }
             if (cause instanceof BookieException.Refused refused) {
                 return refused;
@@ -133,7 +140,10 @@ final class RejoinCommand implements Callable<Integer> {
         }
     }
 
-    /** Whether a start with this configuration is one of {@code bookie}: nothing may name it any more. */
+    /**
+     * Returns whether this configuration would start as {@code bookie}. After a disk loss, neither the configuration
+     * nor the directories may contain its id.
+     */
     private static boolean isFound(BookieId bookie, StoppedBookie stopped, Identity.Places places) {
         BookieConfig config = stopped.config();
         return bookie.equals(

@@ -9,12 +9,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook bookie replace}: what a machine had that is gone for good is made anew on others, and the cluster forgets it. */
+/** {@code daybook bookie replace}: re-replicates the ledgers of a permanently lost bookie, then decommissions it. */
 @Command(
         name = "replace",
         description = {
-            "Has everything that a lost machine had copied to other bookies, then has the cluster forget it: 'bookie decommission' for a bookie that is down and not empty.",
-            "It first reads every entry from the other bookies and verifies its checksum. If one has no intact copy, it prints where, changes nothing and exits 6. If it is interrupted, the copying goes on; run it again for the rest."
+            "Re-replicates the ledgers of a permanently lost bookie, then decommissions it. This combines 'bookie recover' and 'bookie decommission'.",
+            "The command first reads every entry of this bookie from the other bookies, and verifies its checksum. If an entry has no intact copy, it lists the entries, changes nothing and exits with 6. If the command is interrupted, the re-replication continues; run the command again to finish."
         },
         footer = {"", "Example: daybook bookie replace b1 --dry-run"})
 final class ReplaceCommand extends SingleBookieCommand {
@@ -24,7 +24,7 @@ final class ReplaceCommand extends SingleBookieCommand {
     @Option(
             names = "--no-verify",
             description =
-                    "do not read all entries of the cluster before the bookie is forgotten; the bookie's own entries are still verified")
+                    "skip the check of all entries in the cluster before decommissioning; the bookie's own entries are still verified")
     private boolean noVerify;
 
     @Override

@@ -27,11 +27,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code daybook bookie salvage}: what a damaged bookie still has, as a bookie that starts. */
+/** {@code daybook bookie salvage}: copies the readable data of a damaged bookie into new directories. */
 @Command(
         name = "salvage",
         description =
-                "Copies all entries that a stopped bookie's files still have, each checked, into a new folder that a bookie starts from; prints what is lost, and exits 7 if anything is.",
+                "Copies all intact entries of a stopped, damaged bookie into a new directory from which it can start. It lists the lost entries, and exits with 7 if any are or may be lost.",
         footer = {"", "Example: daybook bookie salvage --config bookie.yaml --into /disk3/salvaged"})
 final class SalvageCommand implements Callable<Integer> {
     @Mixin
@@ -40,7 +40,7 @@ final class SalvageCommand implements Callable<Integer> {
     @Mixin
     private final OutputOptions output = new OutputOptions();
 
-    @Option(names = "--into", required = true, paramLabel = "DIR", description = "a new or empty folder")
+    @Option(names = "--into", required = true, paramLabel = "DIR", description = "target directory, which must be new or empty")
     private Path into = Path.of("");
 
     @Spec
@@ -68,7 +68,7 @@ final class SalvageCommand implements Callable<Integer> {
         summary.row(result.ledgers(), result.entries(), count, !result.doubts().isEmpty());
         summary.print(System.out, output.json());
         result.doubts().forEach(System.err::println);
-        System.err.println("start it, in the place of the damaged one, with: " + start(result.directories()));
+        System.err.println("to replace the damaged bookie, run: " + start(result.directories()));
         return count == 0 && result.doubts().isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS;
     }
 
@@ -120,7 +120,7 @@ final class SalvageCommand implements Callable<Integer> {
             if (target.startsWith(directory.toAbsolutePath().normalize())) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "--into %s lies in the damaged folder %s, which stays as it is; name another, best on another disk"
+                        "--into %s is inside the damaged directory %s, which must stay unchanged; choose another directory, preferably on another disk"
                                 .formatted(into, directory));
             }
         }
@@ -134,6 +134,6 @@ final class SalvageCommand implements Callable<Integer> {
                 }
             }
         }
-        throw new CommandFailure(ExitCode.USAGE, "--into %s is not an empty folder; name a new one".formatted(into));
+        throw new CommandFailure(ExitCode.USAGE, "--into %s is not an empty directory; choose a new one".formatted(into));
     }
 }

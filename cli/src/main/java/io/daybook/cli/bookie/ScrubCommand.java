@@ -22,11 +22,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 
-/** {@code daybook bookie scrub}: has a running bookie verify everything that it stores. */
+/** {@code daybook bookie scrub}: makes a running bookie verify all its stored entries. */
 @Command(
         name = "scrub",
         description = {
-            "Has a running bookie read all its entries from disk and verify their checksums. Damaged ledgers are repaired from other bookies.",
+            "Makes a running bookie read all its entries from disk and verify their checksums. Damaged ledgers are repaired from other bookies.",
             "Exits with 7 if entries are damaged or missing, and with 5 if the bookie is down. If this command is interrupted, the scrub continues; run it again to follow it."
         },
         footer = {"", "Example: daybook bookie scrub b1"})
@@ -68,7 +68,7 @@ final class ScrubCommand extends SingleBookieCommand {
                                     .formatted(bookie))
                     : new CommandFailure(
                             ExitCode.NOT_FOUND,
-                            "the cluster knows no bookie %s; see 'daybook bookie list'".formatted(bookie));
+                            "the cluster has no bookie %s; see 'daybook bookie list'".formatted(bookie));
         }
         if (!registered.can(ScrubState.FEATURE)) {
             throw new CommandFailure(
@@ -92,7 +92,7 @@ final class ScrubCommand extends SingleBookieCommand {
         }
     }
 
-    /** Polls until the scrub has ended or {@code enough} accepts its state. */
+    /** Polls until the scrub has ended or {@code stopCondition} accepts its state. */
     private static ScrubState await(RepairAccess access, BookieId bookie, Predicate<ScrubState> enough) {
         RepairNotes<ScrubState> states =
                 ScrubState.in(access.store(), access.store().cluster());

@@ -16,12 +16,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import picocli.CommandLine.Parameters;
 
-/** A command about one bookie of a cluster. */
+/** Base class of the commands that operate on one bookie of a cluster. */
 abstract class SingleBookieCommand extends ConnectedCommand {
     @Parameters(
             index = "0",
             paramLabel = "BOOKIE",
-            description = "id or address of the bookie, as 'daybook bookie list' prints them")
+            description = "id or address of the bookie, as shown by 'daybook bookie list'")
     private String name = "";
 
     @Override
@@ -29,12 +29,12 @@ abstract class SingleBookieCommand extends ConnectedCommand {
         check(name);
     }
 
-    /** The bookie that the command line names. */
+    /** Resolves the command's argument to a bookie id. */
     final BookieId bookie(Connection connection) {
         return find(name, connection);
     }
 
-    /** Refuses what cannot name a bookie. */
+    /** Fails with a usage error if {@code name} is not a valid bookie id or address. */
     static void check(String name) {
         if (!BookieId.valid(name)) {
             throw new CommandFailure(
@@ -42,7 +42,10 @@ abstract class SingleBookieCommand extends ConnectedCommand {
         }
     }
 
-    /** The bookie called {@code name}, else the one that listens there, or did so last. Where there is none, the command finds that out. */
+    /**
+     * Resolves an id or address to a bookie id. An address matches the bookie that listens there, or else the one that
+     * last did. If nothing matches, returns {@code name} as an id, which the caller then reports as unknown.
+     */
     static BookieId find(String name, Connection connection) {
         BookieId id = new BookieId(name);
         HostPort address;
@@ -71,7 +74,7 @@ abstract class SingleBookieCommand extends ConnectedCommand {
             }
             if (there.size() > 1) {
                 throw new CommandFailure(
-                        ExitCode.CONFLICT, "%s is the address of several bookies, %s; name one".formatted(name, there));
+                        ExitCode.CONFLICT, "%s is the address of several bookies, %s; specify one by its id".formatted(name, there));
             }
             return there.isEmpty() ? id : there.iterator().next();
         }

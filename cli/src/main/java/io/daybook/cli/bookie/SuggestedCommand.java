@@ -6,7 +6,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** A command about the bookie of this machine that another command was asked about: that command's own options, and others in the place of some. */
+/**
+ * Builds a {@code daybook bookie …} command line to suggest to the user. It reuses the options of the running command,
+ * so that it refers to the same bookie.
+ */
 final class SuggestedCommand {
     private static final Set<String> NOT_OF_START = Set.of("-o", "--output", "--ledger", "--into");
     private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
@@ -14,11 +17,12 @@ final class SuggestedCommand {
     private SuggestedCommand() {}
 
     /**
-     * For a shell to run.
+     * Returns the suggested command, quoted for a shell.
      *
-     * @param asked the command that was run
-     * @param command words after {@code daybook bookie}: the command, what it is about, and its own options
-     * @param replaced options, each with a value, that those of {@code command} stand for
+     * @param invoked the running command
+     * @param command the arguments after {@code daybook bookie}: the subcommand, its parameters and its own options
+     * @param replaced the options of the running command to omit because {@code command} replaces them; each takes a
+     *     value
      */
     static String of(CommandSpec asked, List<String> command, Set<String> replaced) {
         List<String> given = asked.root().commandLine().getParseResult().originalArgs();
@@ -31,7 +35,8 @@ final class SuggestedCommand {
             } else if (!NOT_OF_START.contains(option) && !replaced.contains(option)) {
                 words.add(given.get(i));
             } else if (option.equals(given.get(i))) {
-                i++; // its value
+                // Skip the option's value too.
+                i++;
             }
         }
         command.stream().dropWhile(word -> !word.startsWith("-")).forEach(words::add);
@@ -42,7 +47,10 @@ final class SuggestedCommand {
                         .toList());
     }
 
-    /** Whether {@code command} has another value for the setting that {@code option} gives, which may be one word or two. */
+    /**
+     * Returns whether {@code command} sets the same key as the {@code --set} option at the start of {@code option},
+     * which may be one argument or two.
+     */
     private static boolean sets(List<String> command, List<String> option) {
         String key = String.join("=", option).replaceFirst("^--set=", "").replaceFirst("=.*", "=");
         return command.stream().anyMatch(word -> word.startsWith(key));

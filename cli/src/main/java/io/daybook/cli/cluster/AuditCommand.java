@@ -31,8 +31,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "audit",
         description = {
-            "Prints the auditor, the ledgers that wait for repair, and the bookies that hold copies but are down, wiped or suspect.",
-            "Exits with 7 if there are any, or with --copies, if a copy is missing, damaged or unavailable."
+            "Reports under-replicated ledgers and the bookies that put copies at risk. It prints the current auditor, the ledgers that wait for repair, and the bookies that hold copies but are down, wiped or suspect.",
+            "Exits with 7 if there are such ledgers or bookies. With --copies, exits with 7 if a copy is missing, damaged or unavailable."
         },
         footer = {
             "",
@@ -50,7 +50,7 @@ public final class AuditCommand extends ConnectedCommand {
 
     @Option(
             names = "--no-verify",
-            description = "with --copies: only compare the bookies' lists of entries; fast, but finds no new damage")
+            description = "with --copies: only compare the bookies' lists of entries, which is fast but does not detect new corruption")
     private boolean noVerify;
 
     @Option(names = "--repair", description = "with --copies: mark ledgers with missing or damaged copies for repair")
@@ -74,7 +74,8 @@ public final class AuditCommand extends ConnectedCommand {
 
     /** Returns whether no copy is known to be missing or at risk. */
     private boolean printStatus(RepairAccess access) {
-        // Risks turn into marks, so reading them first cannot miss both.
+        // Read the risks before the repair marks. The auditor turns a risk into a mark, so in the opposite order a
+        // problem could be missed by both reads.
         CopyRisks risks = risks(access);
         RepairStatus status = status(access, MARKS_MAX);
         Map<String, Object> summary = new LinkedHashMap<>();
@@ -119,7 +120,7 @@ public final class AuditCommand extends ConnectedCommand {
                 .join();
     }
 
-    /** A bookie that is down is no risk if no ledger names it. */
+    /** Reads the risks, and omits the bookies that are down but are not in any ledger's ensemble. */
     private static CopyRisks risks(RepairAccess access) {
         CopyRisks risks = CopyRisks.read(
                         access.store(),
@@ -180,7 +181,7 @@ public final class AuditCommand extends ConnectedCommand {
         found.silent().forEach((bookie, problem) -> table.row(ledger, ledger.value(), bookie, "", problem));
     }
 
-    /** Tells the operator if requested repairs will wait. */
+    /** Prints a warning if repair is switched off, because requested repairs then do not start. */
     public static void warnIfNothingRepairs(RepairAccess access) {
         if (!status(access, 0).on()) {
             System.err.println("repair is switched off; nothing is copied until 'daybook cluster repair --on'");

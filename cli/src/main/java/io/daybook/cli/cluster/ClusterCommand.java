@@ -19,10 +19,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook cluster …}: the cluster as a whole. */
+/** {@code daybook cluster …}: initializes and administers the cluster as a whole. */
 @Command(
         name = "cluster",
-        description = "The cluster as a whole.",
+        description = "Initializes, audits and administers the cluster as a whole.",
         subcommands = {
             ClusterCommand.Init.class,
             ClusterCommand.Bind.class,
@@ -37,20 +37,20 @@ public final class ClusterCommand extends CommandGroup {
 
     @Command(
             name = "init",
-            description = "Writes the first metadata of a new cluster; does nothing if there is one already.",
+            description = "Initializes the metadata of a new cluster. Does nothing if the cluster already exists.",
             footer = {"", "Example: daybook cluster init --metadata zk+hierarchical://127.0.0.1:2181/ledgers"})
     static final class Init extends ConnectedCommand {
         @Option(
                 names = "--acl",
                 description =
-                        "let only those use the metadata who have its credentials, also that of a cluster in use; the metadata URI names their file: zk://HOST/ledgers?credentials=FILE")
+                        "restrict the metadata with ZooKeeper ACLs to clients that have its credentials; also works on a running cluster. The metadata URI specifies the credentials file: zk://HOST/ledgers?credentials=FILE")
         private boolean acl;
 
         @Option(
                 names = "--stream-root",
                 paramLabel = "PATH",
                 defaultValue = NamespaceOptions.DEFAULT_ROOT,
-                description = "where streams live in ZooKeeper, for --acl (default ${DEFAULT-VALUE})")
+                description = "with --acl: ZooKeeper path of the stream metadata (default: ${DEFAULT-VALUE})")
         private String streamRoot = NamespaceOptions.DEFAULT_ROOT;
 
         @Override
@@ -84,7 +84,7 @@ public final class ClusterCommand extends CommandGroup {
     @Command(
             name = "bind",
             description =
-                    "Assigns a namespace of an earlier release to this cluster. Needed only if several clusters share a ZooKeeper and the namespace's ledgers do not show whose it is.",
+                    "Assigns a namespace that an earlier release created to this cluster. This is needed only if several clusters share a ZooKeeper, and the namespace's ledgers do not show which cluster it belongs to.",
             footer = {"", "Example: daybook cluster bind --namespace default"})
     static final class Bind extends ConnectedCommand {
         @Mixin
@@ -110,7 +110,7 @@ public final class ClusterCommand extends CommandGroup {
     @Command(
             name = "janitor",
             description =
-                    "Looks after streams until it is interrupted: applies their retention, and deletes what is left of truncated and deleted ones. Of several, one works.",
+                    "Runs a janitor for a namespace until it is interrupted. The janitor applies retention, and deletes the ledgers of truncated and deleted streams. If several janitors run, one is elected to do the work.",
             footer = {"", "Example: daybook cluster janitor --metadata zk+hierarchical://127.0.0.1:2181/ledgers"})
     static final class Upkeep extends ConnectedCommand {
         @Mixin
@@ -126,7 +126,7 @@ public final class ClusterCommand extends CommandGroup {
             try (ShutdownSignal running = new ShutdownSignal();
                     Janitor janitor = connection.janitor(namespace.root, namespace.name)) {
                 janitor.start();
-                System.err.println("looking after the streams of "
+                System.err.println("running a janitor for the streams of "
                         + connection
                                 .binding(namespace.root, namespace.name)
                                 .resolve()

@@ -10,11 +10,11 @@ import io.daybook.ledger.client.RepairAccess;
 import java.time.Instant;
 import picocli.CommandLine.Command;
 
-/** {@code daybook cluster operations}: what bookies were told and still do. */
+/** {@code daybook cluster operations}: lists the administrative operations that are in effect on bookies. */
 @Command(
         name = "operations",
         description =
-                "Prints what bookies were told to do and still do: drains and read-only bookies with what is left on them, maintenance, suspended garbage collection, lost disks to start without.",
+                "Lists the administrative operations in effect on bookies. These are drains and read-only flags, with the ledgers left on the bookie, maintenance windows, suspended garbage collection, and permissions to start without lost disks.",
         footer = {"", "Example: daybook cluster operations"})
 final class OperationsCommand extends ConnectedCommand {
 

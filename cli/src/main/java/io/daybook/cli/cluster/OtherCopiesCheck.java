@@ -16,15 +16,18 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 
-/** Verifies that other bookies have readable copies before a bookie's data is given up. */
+/**
+ * Verifies that other bookies have readable copies before a bookie's data is discarded, and prints the entries that
+ * have none.
+ */
 public final class OtherCopiesCheck {
     private OtherCopiesCheck() {}
 
     /**
-     * Reads every entry of {@code bookie} from the other bookies. If some have no intact copy, prints them and fails the
-     * command.
+     * Reads every entry of {@code bookie} from the other bookies. If some have no intact copy, prints them and fails
+     * the command.
      *
-     * @param otherwise what to do if the entries are permanently lost, as the end of a sentence
+     * @param lossAdvice what to do if the entries are permanently lost, as the end of a sentence
      */
     public static void prove(RepairAccess access, BookieId bookie, OutputOptions output, String otherwise) {
         CopyAudit audit = new CopyAudit(access);
@@ -33,7 +36,7 @@ public final class OtherCopiesCheck {
         if (failed > 0) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "%d ledgers may have entries that only bookie %s has intact; start the bookies that do not answer, close open ledgers, and run this again, or, if the entries are permanently lost, %s"
+                    "%d ledgers may have entries that only bookie %s has intact; start the bookies that do not respond, close open ledgers, and run this command again, or, if the entries are permanently lost, %s"
                             .formatted(failed, bookie, otherwise));
         }
         if (!named.certain()) {
@@ -57,7 +60,7 @@ public final class OtherCopiesCheck {
         if (failed > 0) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "%d ledgers have entries without a readable copy, and the disks of bookie %s may still hold one; keep them, start the bookies that do not answer, and run this again, or give the entries up with --no-verify"
+                    "%d ledgers have entries without a readable copy, and the disks of bookie %s may still hold one; keep the disks, start the bookies that do not respond, and run this command again, or accept the loss with --no-verify"
                             .formatted(failed, bookie));
         }
     }
@@ -66,7 +69,7 @@ public final class OtherCopiesCheck {
     public static CommandFailure unreadableMetadata(BookieId bookie) {
         return new CommandFailure(
                 ExitCode.REFUSED,
-                "the metadata of some ledgers cannot be read, and they may need bookie %s; 'daybook cluster audit --copies' names them"
+                "the metadata of some ledgers cannot be read, and they may need bookie %s; 'daybook cluster audit --copies' lists them"
                         .formatted(bookie));
     }
 

@@ -14,31 +14,31 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code daybook cluster repair}: tells all bookies how to go about lost copies. */
+/** {@code daybook cluster repair}: controls automatic re-replication for the whole cluster. */
 @Command(
         name = "repair",
         description =
-                "Switches the repair of lost copies on or off, or says when a bookie counts as lost; for the whole cluster.",
+                "Switches automatic repair (re-replication) on or off for the whole cluster, or sets when a bookie is treated as lost.",
         footer = {
             "",
             "Examples: daybook cluster repair --off",
-            "          daybook cluster repair --lost-after 0s    repairs the ledgers of all bookies that are away now"
+            "          daybook cluster repair --lost-after 0s    repairs the ledgers of all bookies that are down"
         })
 final class RepairCommand extends ConnectedCommand {
     @ArgGroup(multiplicity = "1")
     private Choice choice = new Choice();
 
     static final class Choice {
-        @Option(names = "--on", description = "copy what is lost")
+        @Option(names = "--on", description = "switch repair on")
         private boolean on;
 
-        @Option(names = "--off", description = "copy nothing until --on, as during work on the network")
+        @Option(names = "--off", description = "switch repair off, for example during network maintenance")
         private boolean off;
 
         @Option(
                 names = "--lost-after",
                 paramLabel = "TIME",
-                description = "how long a bookie may be away before its copies are made anew, such as 5min")
+                description = "how long a bookie may be down before its ledgers are re-replicated, such as 5min")
         private @Nullable Duration lostAfter;
     }
 
@@ -48,7 +48,7 @@ final class RepairCommand extends ConnectedCommand {
         if (time != null && (time.isNegative() || time.compareTo(RepairConfig.LOST_AFTER_MAX) > 0)) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--lost-after %s: a bookie counts as lost after %s at most; use --off to copy nothing"
+                    "--lost-after %s exceeds the maximum of %s or is negative; use --off to disable repair"
                             .formatted(Durations.format(time), Durations.format(RepairConfig.LOST_AFTER_MAX)));
         }
     }

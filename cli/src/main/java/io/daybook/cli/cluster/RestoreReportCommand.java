@@ -33,7 +33,7 @@ final class RestoreReportCommand extends ConnectedCommand {
     @Option(
             names = "--repair",
             description =
-                    "assign ledgers to the bookies that have unassigned copies, where their own bookies lack entries")
+                    "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them")
     private boolean repair;
 
     @Override

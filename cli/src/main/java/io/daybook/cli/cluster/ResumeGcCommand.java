@@ -53,7 +53,10 @@ final class ResumeGcCommand extends ConnectedCommand {
         return ExitCode.OK;
     }
 
-    /** A bookie that is down cannot finish its report, and must not block the cluster. */
+    /**
+     * Fails if a running bookie has not finished its report. A bookie that is down cannot finish, and must not block
+     * the cluster.
+     */
     private static void requireComplete(Connection connection, RestoreReport report) {
         if (!report.complete()
                 && connection
@@ -90,7 +93,7 @@ final class ResumeGcCommand extends ConnectedCommand {
             throw new CommandFailure(
                     ExitCode.REFUSED,
                     problem
-                            + "; start the bookies that do not answer and run 'daybook cluster restore-report --repair', or give the entries up with --accept-data-loss");
+                            + "; start the bookies that do not respond and run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
         }
         System.err.println(problem);
     }

@@ -18,25 +18,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How a command writes, places and reads ledgers: section {@code client} of a configuration file, and what the command line puts over it. */
+/**
+ * The options that configure a command's client: the {@code client} section of a configuration file, and overrides from
+ * {@code --set}.
+ */
 public final class ClientOptions {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "file of settings; its section 'client' and its metadata.uri count here")
+            description = "configuration file; this command uses its 'client' section and metadata.uri")
     private @Nullable Path file;
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description = "one setting, such as client.placement.policy=rack-aware; may be repeated")
+            description = "override a setting, such as client.placement.policy=rack-aware; may be repeated")
     private Map<String, String> settings = new LinkedHashMap<>();
 
     /**
-     * What the settings say.
+     * The parsed client settings.
      *
-     * @param proxies how to reach proxies
-     * @param cluster the metadata URI, if the file names one
+     * @param proxies the configuration of connections to proxies
+     * @param cluster the metadata URI, or null if the settings have none
      */
     public record Settings(
             ClientConfig client,
@@ -44,20 +47,20 @@ public final class ClientOptions {
             ProxyClientConfig proxies,
             @Nullable String cluster) {}
 
-    /** What {@code settings} say, and defaults for the rest. */
+    /** Parses {@code settings}, and uses the defaults for all other keys. */
     public static Settings of(Map<String, String> settings) {
         ClientOptions options = new ClientOptions();
         options.settings = settings;
         return options.read();
     }
 
-    /** Reads the settings; fails with all problems at once. */
+    /** Reads the settings. If some are invalid, the exception lists all problems. */
     public Settings read() {
         for (String key : settings.keySet()) {
             if (!ConfigOptions.isOfClients(key)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "--set %s: this command takes settings of clients only, such as client.placement.policy=rack-aware"
+                        "--set %s: this command accepts only client settings, such as client.placement.policy=rack-aware"
                                 .formatted(key));
             }
         }
@@ -66,7 +69,9 @@ public final class ClientOptions {
         WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
         ProxyClientConfig proxies = ProxyClientConfig.from(tree.section("client"));
         if (file != null) {
-            BookieConfig.from(tree); // may stand in the same file
+            // The file may also hold bookie and proxy settings. Parsing them keeps their keys from being reported as
+            // unknown.
+            BookieConfig.from(tree);
             ProxyConfig.from(tree.section("proxy"));
         }
         tree.check();
@@ -80,7 +85,7 @@ public final class ClientOptions {
         return config;
     }
 
-    /** The metadata URI that {@code settings} name, or null if they leave it to its default. */
+    /** Returns the metadata URI in {@code settings}, or null if it is left at its default. */
     public static @Nullable String cluster(List<ConfigSetting> settings) {
         for (ConfigSetting setting : settings) {
             if (setting.path().equals("metadata.uri") && !setting.origin().equals("default")) {
@@ -90,7 +95,7 @@ public final class ClientOptions {
         return null;
     }
 
-    /** The same options for another process. */
+    /** Returns these options as command-line arguments for a child process. */
     public List<String> words() {
         List<String> words = new ArrayList<>();
         if (file != null) {

@@ -16,14 +16,14 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code daybook config …}: what the settings are, and whether they are right. */
+/** {@code daybook config …}: shows, validates and converts configuration files. */
 @Command(
         name = "config",
-        description = "Settings: what is in force, and what is wrong with it.",
+        description = "Shows, validates and converts configuration files.",
         subcommands = {ConfigCommand.Show.class, ConfigCommand.Check.class, ConfigCommand.Convert.class})
 public final class ConfigCommand extends CommandGroup {
 
-    /** What both commands take. */
+    /** Base class of the {@code config} commands. */
     abstract static class Base implements Callable<Integer> {
         @Mixin
         final ConfigOptions config = new ConfigOptions();
@@ -31,7 +31,7 @@ public final class ConfigCommand extends CommandGroup {
         @Mixin
         final OutputOptions output = new OutputOptions();
 
-        /** All settings, each read once, so that the tree knows what is wrong with it. */
+        /** Loads the configuration and parses every setting, so that the returned tree has recorded all problems. */
         ConfigTree read() {
             ConfigTree tree = config.tree(Map.of());
             ConfigFile.settings(tree);
@@ -42,7 +42,7 @@ public final class ConfigCommand extends CommandGroup {
     @Command(
             name = "show",
             description =
-                    "Prints every setting of bookies, clients and proxies with its value and where that comes from.",
+                    "Prints every bookie, client and proxy setting, with its effective value and the source of that value.",
             footer = {"", "Example: daybook config show bookie.yaml"})
     static final class Show extends Base {
         @Override
@@ -69,7 +69,7 @@ public final class ConfigCommand extends CommandGroup {
 
     @Command(
             name = "check",
-            description = "Says everything that is wrong with settings; exits 7 if anything is.",
+            description = "Validates a configuration and prints all its problems. Exits with 7 if there are any.",
             footer = {"", "Example: daybook config check bookie.yaml"})
     static final class Check extends Base {
         @Override
@@ -92,7 +92,7 @@ public final class ConfigCommand extends CommandGroup {
     @Command(
             name = "convert",
             description =
-                    "Prints a configuration file of BookKeeper as YAML; what it sets without effect is told on standard error.",
+                    "Converts a BookKeeper configuration file to Daybook's YAML. Keys that have no effect in Daybook are reported on standard error.",
             footer = {"", "Example: daybook config convert bk_server.conf >bookie.yaml"})
     static final class Convert extends Base {
         @Override
@@ -104,7 +104,7 @@ public final class ConfigCommand extends CommandGroup {
             opened.notes().forEach(System.err::println);
             if (opened.stock()) {
                 System.err.println(
-                        "bookie.bind and bookie.advertised are those of this machine; change them in a copy for another one");
+                        "bookie.bind and bookie.advertised are the addresses of this machine; change them if you use the file on another one");
             }
             List<ConfigSetting> given = tree.settings().stream()
                     .filter(setting ->

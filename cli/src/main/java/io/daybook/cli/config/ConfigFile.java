@@ -18,16 +18,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a configuration file, the environment and the command line say. The file is YAML, or one that was written for BookKeeper: what stands in it tells.
+ * The settings from a configuration file, the environment and the command line. The file is either Daybook's YAML or a
+ * BookKeeper configuration file; the format is detected from its content.
  *
- * @param tree not yet read by anybody
- * @param stock whether the file was written for BookKeeper
- * @param notes what such a file sets without effect, a sentence each
+ * @param tree the settings, which have not been parsed or validated yet
+ * @param stock whether the file is a BookKeeper configuration file
+ * @param notes warnings about the keys of a BookKeeper file that have no effect, or a different one
  */
 public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
     private static final String BIND = "bookie.bind";
 
-    /** Of {@code file}, or of no file, with the settings of the environment and {@code flags} above it. */
+    /** Loads {@code file}, if there is one. The environment overrides the file, and {@code flags} overrides both. */
     public static ConfigFile open(@Nullable Path file, Map<String, String> flags) {
         ConfigTree.Builder tree = ConfigTree.builder(file == null ? "" : file.toString());
         tree.environment(System.getenv());
@@ -37,10 +38,11 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
         }
         if (!Files.exists(file) || Files.isDirectory(file)) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "there is no configuration file %s; check its name".formatted(file));
+                    ExitCode.USAGE, "there is no configuration file %s; check the path".formatted(file));
         }
         byte[] bytes = TextFile.bytes(file);
-        String latin = new String(bytes, StandardCharsets.ISO_8859_1); // in which Java has always read its properties
+        // ISO 8859-1 is the traditional encoding of Java properties files.
+        String latin = new String(bytes, StandardCharsets.ISO_8859_1);
         String text;
         try {
             text = TextFile.text(file, bytes);
@@ -82,7 +84,9 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
                         .toList());
     }
 
-    /** All settings there are, each read once from {@code tree}, which then knows what is wrong with it. */
+    /**
+     * Parses every known setting from {@code tree} and returns them all. The tree records the problems that are found.
+     */
     public static List<ConfigSetting> settings(ConfigTree tree) {
         BookieConfig.from(tree);
         ClientConfig.from(tree.section("client"));

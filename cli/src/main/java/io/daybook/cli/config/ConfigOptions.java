@@ -11,27 +11,33 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Where a server's settings come from: the file, and what the command line puts over it. */
+/** The options that configure a server: a configuration file, and overrides from {@code --set}. */
 public final class ConfigOptions {
 
-    @Option(names = "--config", paramLabel = "FILE", description = "file of settings, in YAML or as BookKeeper has it")
+    @Option(names = "--config", paramLabel = "FILE", description = "configuration file, in YAML or in BookKeeper's format")
     private @Nullable Path option;
 
-    @Parameters(index = "0+", arity = "0..1", paramLabel = "FILE", description = "the same as --config FILE")
+    @Parameters(index = "0+", arity = "0..1", paramLabel = "FILE", description = "same as --config FILE")
     private @Nullable Path argument;
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description = "one setting, such as bookie.journal.group-size-max=512KiB; may be repeated")
+            description = "override a setting, such as bookie.journal.group-size-max=512KiB; may be repeated")
     private Map<String, String> settings = new LinkedHashMap<>();
 
-    /** A bookie's configuration with {@code more} settings over all others; fails with all problems at once. */
+    /**
+     * Returns a bookie's configuration, in which {@code overrides} takes precedence over all other sources. If settings
+     * are invalid, the exception lists all problems.
+     */
     public BookieConfig bookie(Map<String, String> more) {
         return bookie(checked(more));
     }
 
-    /** The same for a bookie that is about to start: what a file of BookKeeper means for it is told on standard error. */
+    /**
+     * Returns the configuration of a bookie that is about to start. Unlike {@link #bookie(Map)}, this prints the
+     * warnings about a BookKeeper configuration file on standard error.
+     */
     public BookieConfig bookieToStart(Map<String, String> more) {
         ConfigFile opened = checked(more);
         opened.notes().forEach(System.err::println);
@@ -40,7 +46,7 @@ public final class ConfigOptions {
                 && !isLoopback(config.bind().host())
                 && !config.security().provesClients()) {
             System.err.printf(
-                    "listening on %s, as BookKeeper does, and serves clients without authentication or TLS: whoever reaches port %d can read and write; restrict it by the network, with --set bookie.bind=ADDRESS, or as docs/security.md says%n",
+                    "listening on %s without authentication or TLS, as BookKeeper does: any client that can reach port %d can read and write; restrict access with a firewall, with --set bookie.bind=ADDRESS, or as docs/security.md describes%n",
                     config.bind().host().equals("0.0.0.0")
                             ? "all addresses of this machine"
                             : config.bind().host(),
@@ -58,34 +64,35 @@ public final class ConfigOptions {
             if (isOfClients(key)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "--set %s: that is a setting of clients and means nothing to a bookie; give it to the commands that write and read"
+                        "--set %s: this is a client setting and has no effect on a bookie; pass it to the commands that write and read"
                                 .formatted(key));
             }
         }
         ConfigFile opened = open(more);
-        ConfigFile.settings(opened.tree()); // those of others may stand in the same file
+        // Client and proxy settings may be in the same file, so parse those too.
+        ConfigFile.settings(opened.tree());
         opened.tree().check();
         return opened;
     }
 
-    /** Whether the command line gives this key a value with {@code --set}. */
+    /** Returns whether {@code --set} gives this key a value. */
     public boolean sets(String key) {
         return settings.containsKey(key);
     }
 
-    /** The tree, not yet read by anybody; what a file of BookKeeper sets without effect is told on standard error. */
+    /** Returns the settings without validating them. Prints the warnings about a BookKeeper file on standard error. */
     public ConfigTree tree(Map<String, String> more) {
         ConfigFile opened = open(more);
         opened.notes().forEach(System.err::println);
         return opened.tree();
     }
 
-    /** The file as it is, with what the command line puts over it. */
+    /** Loads the file and applies the overrides, without validating the settings. */
     ConfigFile open(Map<String, String> more) {
         if (option != null && argument != null) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "two configuration files are named, %s and %s; keep one".formatted(option, argument));
+                    "two configuration files are given, %s and %s; keep one".formatted(option, argument));
         }
         return ConfigFile.open(option != null ? option : argument, flags(more));
     }
@@ -100,7 +107,7 @@ public final class ConfigOptions {
         return flags;
     }
 
-    /** Whether {@code key} says how ledgers are written and read, not how a bookie keeps them. */
+    /** Returns whether {@code key} is a client setting. */
     public static boolean isOfClients(String key) {
         return key.startsWith("client.");
     }

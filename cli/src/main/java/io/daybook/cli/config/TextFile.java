@@ -14,16 +14,20 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads a small text file as editors save it: in UTF-8, or in the UTF-16 or UTF-32 that its first bytes show. First its {@link #bytes}, then their {@link #text}. */
+/**
+ * Reads a small text file in UTF-8, or in UTF-16 or UTF-32 if its first bytes indicate that. Call {@link #bytes} to
+ * read the file, and then {@link #text} to decode it.
+ */
 final class TextFile {
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     private TextFile() {}
 
-    /** What is in {@code file}, which may be a pipe; fails the command if that is too much for a text or cannot be read. */
+    /** Reads {@code file}, which may be a pipe. Fails the command if it is unreadable or larger than 1 MiB. */
     static byte[] bytes(Path file) {
         byte[] bytes;
-        try (InputStream in = Files.newInputStream(file)) { // a pipe has no size
+        try (InputStream in = Files.newInputStream(file)) {
+            // The size of a pipe is not known in advance, so read one byte beyond the limit.
             bytes = in.readNBytes(FILE_BYTES_MAX + 1);
         } catch (IOException e) {
             throw new CommandFailure(
@@ -32,12 +36,15 @@ final class TextFile {
         if (bytes.length > FILE_BYTES_MAX) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "%s is larger than 1 MiB, which is no configuration file; name another".formatted(file));
+                    "%s is larger than 1 MiB, so it cannot be a configuration file; check the path".formatted(file));
         }
         return bytes;
     }
 
-    /** The text that {@code bytes} of {@code file} are, without a byte-order mark. What cannot be text fails the command, with the line and the cause. */
+    /**
+     * Decodes the content of {@code file}, and removes a byte-order mark. Invalid bytes and control characters fail the
+     * command with their line number.
+     */
     static String text(Path file, byte[] bytes) {
         Charset charset = charset(bytes);
         ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -58,14 +65,17 @@ final class TextFile {
             if (Character.isISOControl(c) && "\t\n\r\u0085".indexOf(c) < 0) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "%s:%d: %s has no place in a text; remove it"
+                        "%s:%d: %s is not allowed in a text file; remove it"
                                 .formatted(file, lines(text.substring(0, i)), WrittenValue.name(c)));
             }
         }
         return text;
     }
 
-    /** By the byte-order mark; without one by the zeros that UTF-16 and UTF-32 put beside a first character of ASCII. */
+    /**
+     * Detects the encoding from the byte-order mark. Without one, it uses the zero bytes that UTF-16 and UTF-32 add to
+     * a leading ASCII character.
+     */
     private static Charset charset(byte[] bytes) {
         int first = 0;
         for (int i = 0; i < 4; i++) {
@@ -86,7 +96,7 @@ final class TextFile {
         return StandardCharsets.UTF_8;
     }
 
-    /** On which line, from 1, the end of {@code text} is. */
+    /** Returns the number of the line on which {@code text} ends, starting at 1. */
     private static long lines(String text) {
         return 1 + text.chars().filter(c -> c == '\n').count();
     }

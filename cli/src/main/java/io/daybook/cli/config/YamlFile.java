@@ -22,9 +22,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Reads a YAML file of sections, values and lists into a {@link ConfigTree}, with the line of each; writes one. */
+/** Reads a YAML configuration file into a {@link ConfigTree}, with the line number of each setting, and writes one. */
 final class YamlFile {
-    private static final int SECTIONS_MAX = 10; // one in the other; no setting lies half as deep
+    // The maximum nesting depth of sections. No setting is even half as deep.
+    private static final int SECTIONS_MAX = 10;
     private static final Pattern TAB_FIRST = Pattern.compile("^ *\t[ \t]*[^\\s#]");
 
     private final Path file;
@@ -36,7 +37,10 @@ final class YamlFile {
         this.tree = tree;
     }
 
-    /** Puts what {@code text}, read from {@code file}, says into {@code tree}. What is not YAML of that shape fails the command. */
+    /**
+     * Parses {@code text}, the content of {@code file}, into {@code tree}. Fails the command unless it is YAML that
+     * consists only of sections, scalar values and lists of scalar values.
+     */
     static void read(Path file, String text, ConfigTree.Builder tree) {
         try (YAMLParser yaml = new YAMLFactory().createParser(text)) {
             new YamlFile(file, tree).document(yaml);
@@ -46,13 +50,13 @@ final class YamlFile {
             if (tab > 0) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "%s:%d: the line begins with a tab, and YAML takes only spaces there; replace it"
+                        "%s:%d: the line begins with a tab, but YAML allows only spaces for indentation; replace it"
                                 .formatted(file, tab),
                         e);
             }
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "%s:%d: not readable as YAML: %s"
+                    "%s:%d: invalid YAML: %s"
                             .formatted(
                                     file,
                                     line,
@@ -64,7 +68,9 @@ final class YamlFile {
         }
     }
 
-    /** The first line, up to {@code last} and the one below, that is indented with a tab; 0 if none is. */
+    /**
+     * Returns the number of the first line, up to line {@code last + 1}, that is indented with a tab, or 0 if none is.
+     */
     private static int tabbed(String text, int last) {
         List<String> lines = text.lines().limit(last + 1L).toList();
         for (int i = 0; i < lines.size(); i++) {
@@ -78,20 +84,21 @@ final class YamlFile {
     private void document(YAMLParser yaml) throws IOException {
         JsonToken first = yaml.nextToken();
         if (first == null) {
-            return; // an empty file sets nothing
+            // An empty file is valid and sets nothing.
+            return;
         }
         if (first != JsonToken.START_OBJECT) {
             throw wrong(yaml, "expected keys with values, such as 'memory: 512MiB', with a space after the colon");
         }
         section(yaml, "", 0);
         if (yaml.nextToken() != null) {
-            throw wrong(yaml, "a configuration file is one document; remove the second");
+            throw wrong(yaml, "a configuration file must be a single YAML document; remove the second one");
         }
     }
 
     private void section(YAMLParser yaml, String prefix, int depth) throws IOException {
         if (depth > SECTIONS_MAX) {
-            throw wrong(yaml, "'%s' lies deeper than any setting does; check the indentation".formatted(prefix));
+            throw wrong(yaml, "'%s' is nested more deeply than any setting; check the indentation".formatted(prefix));
         }
         while (yaml.nextToken() == JsonToken.FIELD_NAME) {
             String path = prefix + key(yaml);
@@ -106,7 +113,8 @@ final class YamlFile {
             } else if (value == JsonToken.START_ARRAY) {
                 tree.list(path, list(yaml, path), line);
             } else if (value == JsonToken.VALUE_NULL) {
-                tree.section(path, line); // 'key:' with nothing below it
+                // A key without a value is an empty section.
+                tree.section(path, line);
             } else {
                 tree.value(path, value(yaml, path), line);
             }
@@ -124,14 +132,17 @@ final class YamlFile {
         return items;
     }
 
-    /** A key's name; keys are of ASCII, and a look-alike of one of its letters or of a space would only be called unknown. */
+    /**
+     * Returns the current key. Rejects non-ASCII characters explicitly, because a key with a look-alike letter or space
+     * would otherwise be reported, confusingly, as unknown.
+     */
     private String key(YAMLParser yaml) throws IOException {
         String name = yaml.currentName();
         int odd = name.chars().filter(c -> c <= ' ' || c >= 0x7f).findFirst().orElse(0);
         if (odd != 0) {
             throw wrong(
                     yaml,
-                    "the key '%s' has the character %s; keys have none such, type it again"
+                    "the key '%s' has the character %s, which is not allowed in keys; retype it"
                             .formatted(name, WrittenValue.name(odd)));
         }
         return name;
@@ -152,7 +163,7 @@ final class YamlFile {
         return new CommandFailure(ExitCode.USAGE, "%s:%d: %s".formatted(file, line(yaml), sentence));
     }
 
-    /** A file that gives {@code settings} their values. */
+    /** Returns the text of a YAML file that contains {@code settings}. */
     static String write(List<ConfigSetting> settings) throws IOException {
         StringWriter text = new StringWriter();
         TreeMap<String, ConfigSetting> left = new TreeMap<>();

@@ -5,7 +5,7 @@ import io.daybook.cli.output.OutputOptions;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
-/** A command that is about a running cluster: which one, and how to talk to it. */
+/** Base class of the commands that connect to a running cluster. */
 public abstract class ConnectedCommand implements Callable<Integer> {
     @Mixin
     protected final MetadataOption metadata = new MetadataOption();
@@ -24,8 +24,9 @@ public abstract class ConnectedCommand implements Callable<Integer> {
         }
     }
 
-    /** Refuses what the command line says before anything is connected; a usage error. */
+    /** Validates the arguments before connecting. Throws a {@link CommandFailure} for a usage error. */
     protected void check() {}
 
+    /** Runs the command and returns its exit code. */
     protected abstract int run(Connection connection) throws Exception;
 }

@@ -34,7 +34,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One command's connection to a cluster, with its failures in the user's words; the ledger client is opened when first asked for. One thread. */
+/**
+ * A command's connection to a cluster. Connection failures are translated into messages for the user, and the ledger
+ * client is opened on first use. Methods block. Not thread-safe.
+ */
 public final class Connection implements AutoCloseable {
     private final Cluster cluster;
     private final int windowEntries;
@@ -48,7 +51,9 @@ public final class Connection implements AutoCloseable {
         this.streams = streams;
     }
 
-    /** Connects to the cluster the user means; fails with exit code 5 and the address when nothing answers there. */
+    /**
+     * Connects to the cluster that the options select. Fails with {@link ExitCode#UNAVAILABLE} if it does not respond.
+     */
     public static Connection open(MetadataOption metadata, ClientOptions options) {
         ClientOptions.Settings settings = options.read();
         return open(metadata.choose(settings.cluster()), settings.client(), settings.streams());
@@ -99,12 +104,12 @@ public final class Connection implements AutoCloseable {
     private static CommandFailure unreachable(MetadataUri uri, Throwable cause) {
         return new CommandFailure(
                 ExitCode.UNAVAILABLE,
-                "no cluster answers at %s; start one with 'daybook dev', or name another with --metadata"
+                "cannot reach a cluster at %s; start one with 'daybook dev', or select another with --metadata"
                         .formatted(uri),
                 cause);
     }
 
-    /** Makes the first metadata of the cluster at {@code uri} if it has none. */
+    /** Initializes the metadata of the cluster at {@code uri}, unless it already exists. */
     public static void init(String uri) {
         try (Connection connection = open(uri, ClientConfig.DEFAULT)) {
             connection.init();
@@ -119,21 +124,25 @@ public final class Connection implements AutoCloseable {
         return cluster.loops().of(0);
     }
 
-    /** Makes the cluster's first metadata if it has none. */
+    /** Initializes the cluster's metadata, unless it already exists. */
     public ClusterLayout init() {
         return ClusterLayout.openOrInit(cluster.store(), cluster.uri(), new SecureEntropy(), loop())
                 .join();
     }
 
-    /** Shuts everybody out of the metadata of the cluster, and of streams below {@code streamRoot}, who does not log in as this connection does. */
+    /**
+     * Sets ZooKeeper ACLs on the cluster's metadata and on the streams under {@code streamRoot}, so that only clients
+     * with this connection's credentials can access them.
+     */
     public void protect(String streamRoot) {
         protectAll(streamRoot);
         if (registry().all(loop()).join().isEmpty()) {
             return;
         }
-        System.err.println("waiting until every process has heard of it");
+        System.err.println("waiting until all running processes have noticed the ACLs");
+        // The second pass covers the nodes that running processes have created in the meantime.
         CompletableFuture.runAsync(
-                        () -> protectAll(streamRoot), // what they have made since
+                        () -> protectAll(streamRoot),
                         CompletableFuture.delayedExecutor(MetaStore.PROTECTION_HEARD.toMillis(), TimeUnit.MILLISECONDS))
                 .join();
     }
@@ -145,12 +154,12 @@ public final class Connection implements AutoCloseable {
         }
     }
 
-    /** The bookies of the cluster as registered now. */
+    /** Returns a new view of the bookie registry. */
     public BookieRegistry registry() {
         return new BookieRegistry(cluster.store(), layout());
     }
 
-    /** Where the cluster's metadata is. */
+    /** Returns the ZooKeeper paths of the cluster's metadata. */
     public ClusterLayout layout() {
         return ClusterLayout.open(cluster.store(), cluster.uri(), loop()).join();
     }
@@ -167,12 +176,12 @@ public final class Connection implements AutoCloseable {
                 .join();
     }
 
-    /** What an audit needs; the caller closes it before this connection. */
+    /** Opens the client for audits and repairs. The caller must close it before this connection. */
     public RepairAccess repairs() {
         return cluster.openRepairs().join();
     }
 
-    /** How many entries a ledger's writer takes at a time. */
+    /** Returns the maximum number of entries that a ledger writer keeps in flight. */
     public int windowEntries() {
         return windowEntries;
     }
@@ -186,22 +195,22 @@ public final class Connection implements AutoCloseable {
         return client;
     }
 
-    /** A namespace below {@code root}; the caller closes it before this connection. */
+    /** Opens a namespace under {@code root}. The caller must close it before this connection. */
     public Namespace namespace(String root, String name) {
         return Namespaces.open(config(root, name), cluster, ledgers()).join();
     }
 
-    /** Who may do what with the streams of a namespace. */
+    /** Returns the store of a namespace's access rules. */
     public AccessStore access(String root, String name) {
         return new AccessStore(cluster.store(), binding(root, name).resolve().join(), loop());
     }
 
-    /** Decides where this cluster's namespace of that name is stored. */
+    /** Returns the binding that resolves where this cluster's namespace of that name is stored. */
     public ClusterBinding binding(String root, String name) {
         return new ClusterBinding(cluster.store(), layout(), ledgers(), root, name, loop());
     }
 
-    /** Looks after the streams of a namespace until it is closed, which the caller does before this connection. */
+    /** Creates a janitor for a namespace. The caller must close it before this connection. */
     public Janitor janitor(String root, String name) {
         return Namespaces.lookAfter(config(root, name), cluster, ledgers()).join();
     }
@@ -214,7 +223,7 @@ public final class Connection implements AutoCloseable {
                 .withWriter(streams);
     }
 
-    /** The result, or null if its ledger does not exist any more. */
+    /** Waits for {@code future} and returns its result, or null if the ledger no longer exists. */
     public static <T> @Nullable T unlessGone(CompletableFuture<T> future) {
         try {
             return future.join();

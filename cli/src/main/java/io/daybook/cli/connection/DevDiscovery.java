@@ -25,22 +25,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a running {@code dev} cluster is found: its data folder holds {@code endpoints.json}, and a note in the user's run-time
- * directory holds the folder.
+ * Lets other commands find the running {@code dev} cluster. The cluster writes {@code endpoints.json} into its data
+ * directory, and the path of that directory into a pointer file in the user's runtime directory.
  */
 public final class DevDiscovery {
 
     /**
-     * What {@code endpoints.json} says.
+     * The fields of {@code endpoints.json} that commands need.
      *
-     * @param certificates folder of the cluster's certificates; null: it has no TLS
+     * @param certificates the directory of the cluster's certificates, or null if the cluster does not use TLS
      */
     public record Endpoints(
             String metadata, long pid, @Nullable Path certificates) {}
 
     private DevDiscovery() {}
 
-    /** The file that names the folder of the running cluster. */
+    /** Returns the path of the pointer file. */
     public static Path file() {
         return folder().resolve("dev");
     }
@@ -50,13 +50,14 @@ public final class DevDiscovery {
         if (runtime.startsWith("/")) {
             return Path.of(runtime, "daybook");
         }
-        // Java says "?" for a user without an account, as containers have them: the current folder is not meant
+        // For a user without an account, which is common in containers, user.home is "?". That must not be used as a
+        // relative path.
         String home = System.getProperty("user.home");
         return Path.of(
                 home.startsWith("/") ? home : Objects.requireNonNullElse(System.getenv("HOME"), "/"), ".daybook");
     }
 
-    /** Writes {@code endpoints.json} into {@code data} and the note that points there. */
+    /** Writes {@code endpoints.json} into {@code data}, and then the pointer file. */
     public static void write(
             Path data,
             String metadata,
@@ -85,7 +86,7 @@ public final class DevDiscovery {
         replace(note, data.toAbsolutePath() + "\n");
     }
 
-    /** Removes what {@link #write} wrote, unless another cluster has replaced it. */
+    /** Removes the files that {@link #write} wrote. The pointer file is kept if another cluster has replaced it. */
     public static void remove(Path data) throws IOException {
         Path note = file();
         if (Files.exists(note)
@@ -97,7 +98,7 @@ public final class DevDiscovery {
         Files.deleteIfExists(data.resolve("endpoints.json"));
     }
 
-    /** The endpoints of the {@code dev} cluster that runs now, or null if none does. */
+    /** Returns the endpoints of the running {@code dev} cluster, or null if none is running. */
     public static @Nullable Endpoints running() {
         try {
             Path note = file();
@@ -113,14 +114,17 @@ public final class DevDiscovery {
             Endpoints found = parse(endpoints);
             return ProcessHandle.of(found.pid()).isPresent() ? found : null;
         } catch (InvalidPathException e) {
-            throw unreadable("it names no folder", e);
+            throw unreadable("it does not contain a valid path", e);
         } catch (IOException e) {
             throw unreadable(
-                    e instanceof JsonProcessingException ? "what it points to is not JSON" : FileReason.of(e), e);
+                    e instanceof JsonProcessingException ? "its endpoints.json is not valid JSON" : FileReason.of(e), e);
         }
     }
 
-    /** How a command speaks to the cluster at {@code metadata}: as its administrator, if it is the running {@code dev} cluster and that has TLS. */
+    /**
+     * Returns the administrator's TLS settings if {@code metadata} is the URI of the running {@code dev} cluster and
+     * that cluster uses TLS. Otherwise returns {@link TlsSettings#OFF}.
+     */
     static TlsSettings tls(String metadata) {
         Endpoints dev = running();
         return dev == null || dev.certificates() == null || !dev.metadata().equals(metadata)
@@ -131,7 +135,7 @@ public final class DevDiscovery {
     private static CommandFailure unreadable(String why, Exception cause) {
         return new CommandFailure(
                 ExitCode.FAILED,
-                "cannot read the note of the dev cluster at %s (%s); name the cluster with --metadata"
+                "cannot find the dev cluster through %s (%s); select the cluster with --metadata"
                         .formatted(file(), why),
                 cause);
     }

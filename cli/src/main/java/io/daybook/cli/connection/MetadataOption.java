@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * Which cluster a command talks to: {@code --metadata}, else {@code DAYBOOK_METADATA}, else what the configuration file says, else the running {@code dev}
- * cluster.
+ * Selects the cluster of a command. The sources, in order of precedence, are {@code --metadata},
+ * {@code DAYBOOK_METADATA}, the configuration file, and the running {@code dev} cluster.
  */
 public final class MetadataOption {
     private static final String VARIABLE = "DAYBOOK_METADATA";
@@ -19,26 +19,28 @@ public final class MetadataOption {
             names = "--metadata",
             paramLabel = "URI",
             description =
-                    "the cluster, such as zk+hierarchical://127.0.0.1:2181/ledgers; else $DAYBOOK_METADATA, else the running dev cluster")
+                    "metadata URI of the cluster, such as zk+hierarchical://127.0.0.1:2181/ledgers (default: $DAYBOOK_METADATA, the configuration file, or the running dev cluster)")
     private @Nullable String uri;
 
     /**
-     * The URI as text; says on standard error which one it is unless it was given on the command line.
+     * Returns the metadata URI. If it comes from the environment or the {@code dev} cluster, prints it on standard
+     * error.
      *
-     * @param configured the one of the file that {@code --config} names, if any
+     * @param configured the URI in the configuration file, or null
+     * @throws CommandFailure if no source has a URI
      */
     public String choose(@Nullable String configured) {
         String found = find(configured);
         if (found == null) {
             throw new CommandFailure(
                     ExitCode.UNAVAILABLE,
-                    "no cluster was named and no dev cluster is running; start one with 'daybook dev', or name one with --metadata or "
+                    "no cluster is selected and no dev cluster is running; start one with 'daybook dev', or select one with --metadata or "
                             + VARIABLE);
         }
         return found;
     }
 
-    /** As {@link #choose}, but null if there is none. */
+    /** Returns the metadata URI like {@link #choose}, but returns null if no source has one. */
     public @Nullable String find(@Nullable String configured) {
         if (uri != null) {
             return WrittenValue.plain(uri);
@@ -59,12 +61,12 @@ public final class MetadataOption {
         return null;
     }
 
-    /** Whether the command line itself names a cluster. */
+    /** Returns whether {@code --metadata} was given. */
     public boolean onCommandLine() {
         return uri != null;
     }
 
-    /** The URI given on the command line or in the environment, or null. */
+    /** Returns the URI from the command line or the environment, or null. */
     public @Nullable String given() {
         return uri != null ? WrittenValue.plain(uri) : variable();
     }

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Selects a namespace. */
+/** The options that select a namespace. */
 public final class NamespaceOptions {
     public static final String DEFAULT_ROOT = "/daybook";
     public static final String DEFAULT_NAME = "default";
@@ -19,7 +19,7 @@ public final class NamespaceOptions {
     @Option(
             names = "--stream-root",
             paramLabel = "PATH",
-            description = "where streams live in ZooKeeper (default " + DEFAULT_ROOT + ")")
+            description = "ZooKeeper path of the stream metadata (default: " + DEFAULT_ROOT + ")")
     public void root(@Nullable String path) {
         if (path != null) {
             root = path;
@@ -27,7 +27,7 @@ public final class NamespaceOptions {
         }
     }
 
-    @Option(names = "--namespace", paramLabel = "NAME", description = "which namespace (default " + DEFAULT_NAME + ")")
+    @Option(names = "--namespace", paramLabel = "NAME", description = "the namespace (default: " + DEFAULT_NAME + ")")
     public void name(@Nullable String namespace) {
         if (namespace != null) {
             name = namespace;
@@ -40,7 +40,7 @@ public final class NamespaceOptions {
         checkVariables(System.getenv());
     }
 
-    /** Rejects variables that look as if they selected another namespace. Only options do. */
+    /** Rejects environment variables that appear to select another namespace, because only options can do that. */
     public void checkVariables(Map<String, String> environment) {
         checkVariable(environment, "DAYBOOK_NAMESPACE", "--namespace", name);
         checkVariable(environment, "DAYBOOK_STREAM_ROOT", "--stream-root", root);
@@ -62,7 +62,7 @@ public final class NamespaceOptions {
         if (option != null) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "%s cannot be combined with --proxy: a proxy serves the cluster and namespace that it was started with; leave out one of the two"
+                    "%s cannot be combined with --proxy: a proxy serves the cluster and namespace that it was started with; omit one of the two"
                             .formatted(option));
         }
         if (metadata.given() != null) {

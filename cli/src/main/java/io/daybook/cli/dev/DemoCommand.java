@@ -42,13 +42,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code daybook demo}: the main job on a throw-away cluster. Writes real lines to a stream, tails them while they are written, stops a
- * bookie abruptly in the middle, and compares what went in with what came out.
+ * {@code daybook demo}: starts a temporary cluster, appends lines of text to a stream while a reader tails it, crashes
+ * a bookie halfway, and verifies that the reader received exactly the appended records.
  */
 @Command(
         name = "demo",
         description =
-                "Starts a throw-away cluster, writes and tails 300,000 records, stops a bookie in the middle, verifies.",
+                "Runs a demonstration on a temporary cluster. It writes and tails 300,000 records, crashes a bookie halfway, and verifies the records.",
         footer = {"", "Example: daybook demo"})
 public final class DemoCommand implements Callable<Integer> {
     private static final int BOOKIES = 4;
@@ -69,7 +69,8 @@ public final class DemoCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         ClientConfig config = client.read().client();
         DemoRecords input = DemoRecords.find();
-        try (ShutdownSignal ending = new ShutdownSignal(); // the cluster's files are deleted before the process ends
+        // The shutdown signal is closed last, so that the cluster's files are deleted before the process exits.
+        try (ShutdownSignal ending = new ShutdownSignal();
                 EmbeddedBookies cluster = EmbeddedBookies.start(BOOKIES);
                 Connection connection = Connection.open(cluster.uri().toString(), config);
                 @Nullable
@@ -81,7 +82,8 @@ public final class DemoCommand implements Callable<Integer> {
                         ? connection.namespace(NamespaceOptions.DEFAULT_ROOT, NamespaceOptions.DEFAULT_NAME)
                         : ProxyClient.connect("daybook://" + server.address()).join()) {
             cluster.ended().exceptionally(failure -> {
-                say(String.valueOf(failure.getMessage())); // what waits for it fails by itself
+                // Only print the reason. Operations that depend on the cluster fail on their own.
+                say(String.valueOf(failure.getMessage()));
                 return null;
             });
             say("%d bookies%s and ZooKeeper run in this process; records are %s"
@@ -99,7 +101,7 @@ public final class DemoCommand implements Callable<Integer> {
             Namespace namespace,
             DemoRecords input)
             throws Exception {
-        // records stay as they are, so that segments fill at the rate of the input
+        // Compression is off, so that segments fill at the rate of the input.
         StreamConfig config =
                 StreamConfig.DEFAULT.withSegmentSizeMax(SEGMENT_SIZE).withCodec(Codec.NONE);
         namespace.create(STREAM, config).join();
@@ -149,7 +151,7 @@ public final class DemoCommand implements Callable<Integer> {
                 out.finish());
     }
 
-    /** What went in, what came out, and how fast. */
+    /** The counts, durations and checksums of the records that were written and read. */
     private record Result(
             long recordsIn,
             long recordsOut,
@@ -181,7 +183,7 @@ public final class DemoCommand implements Callable<Integer> {
         }
     }
 
-    /** Stops a bookie that the open segment is being written to, the hard way: nothing flushed, connections reset. */
+    /** Crashes a bookie in the ensemble of the open segment: nothing is flushed, and its connections are reset. */
     private String stopOne(EmbeddedBookies cluster, Connection connection, Namespace namespace) {
         List<StreamInfo.Segment> segments = namespace.describe(STREAM).join().segments();
         LedgerId open = new LedgerId(segments.get(segments.size() - 1).ledger());
@@ -193,11 +195,14 @@ public final class DemoCommand implements Callable<Integer> {
                 .bookies()
                 .get(0);
         cluster.crash(cluster.numberOf(bookie));
-        say("stopped bookie %s abruptly, one of those that segment %s was being written to".formatted(bookie, open));
+        say("crashed bookie %s, which was in the ensemble of the open ledger %s".formatted(bookie, open));
         return bookie.value();
     }
 
-    /** Takes records on the stream's loop until all have come. */
+    /**
+     * Reads records on the stream's loop until all have arrived, then completes {@code done} with the elapsed
+     * nanoseconds.
+     */
     private static void follow(StreamReader reader, RecordDigest out, long start, CompletableFuture<Long> done) {
         reader.next(10_000, 1 << 20, Duration.ofMinutes(1)).whenComplete((records, failure) -> {
             if (failure != null) {

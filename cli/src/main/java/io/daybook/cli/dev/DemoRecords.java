@@ -15,23 +15,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Real lines of text for the demo: the text files of Daybook's own source tree, else standard input, else a text made up on the spot.
+ * The lines of text that the demo appends. They come from the first available source: the text files of Daybook's
+ * source tree, standard input, or a generated text.
  *
- * @param lines at least one, each at most {@link #LINE_BYTES_MAX} bytes
- * @param source where they come from, for people
+ * @param lines at least one line, each of at most {@link #LINE_BYTES_MAX} bytes
+ * @param source a description of where the lines come from
  */
 record DemoRecords(List<byte[]> lines, String source) {
     static final int LINE_BYTES_MAX = 64 << 10;
-    private static final long TEXT_BYTES_MAX = 64 << 20; // all lines are kept in memory
+    // The total is limited because all lines are kept in memory.
+    private static final long TEXT_BYTES_MAX = 64 << 20;
     private static final Set<String> ENDINGS =
             Set.of("java", "md", "xml", "proto", "yaml", "json", "properties", "config");
 
-    /** The lines of the source tree that the launcher names, or the next best. */
+    /** Finds the lines, using the source tree that the launcher script passes in {@code daybook.home}. */
     static DemoRecords find() throws IOException {
         return find(System.getProperty("daybook.home"), System.in);
     }
 
-    /** Reads {@code input} only if something is there: a terminal, or a pipe that nobody writes to, would be waited for without end. */
+    /**
+     * Finds the lines. {@code input} is read only if data is available, because reading a terminal or an idle pipe
+     * would block forever.
+     */
     static DemoRecords find(@Nullable String home, InputStream input) throws IOException {
         if (home != null) {
             List<byte[]> lines = ofTree(Path.of(home));
@@ -70,7 +75,8 @@ record DemoRecords(List<byte[]> lines, String source) {
 
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException unreadable) {
-                return FileVisitResult.CONTINUE; // somebody else's file or one that just vanished: other text will do
+                // Skip files that are unreadable or were just deleted. The demo needs no particular file.
+                return FileVisitResult.CONTINUE;
             }
         });
         files.sort(null);
@@ -106,7 +112,7 @@ record DemoRecords(List<byte[]> lines, String source) {
     private static List<byte[]> madeUp() {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
-            String line = "line %s of a text that nobody wrote: %x".formatted(i, i * 0x9E3779B97F4A7C15L);
+            String line = "line %s of a generated text: %x".formatted(i, i * 0x9E3779B97F4A7C15L);
             lines.add(line.getBytes(StandardCharsets.UTF_8));
         }
         return lines;

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "dev",
         description =
-                "Runs ZooKeeper, bookies and a proxy in one process until it is interrupted; other commands find it by themselves.",
+                "Runs a local development cluster until it is interrupted. ZooKeeper, the bookies and a proxy share one process, and other commands find the cluster automatically.",
         footer = {"", "Example: daybook dev --data data --bookies 4"})
 public final class DevCommand implements Callable<Integer> {
     /** Short, so that commands that write directly do not wait long for a stream that the proxy owns. */
@@ -49,14 +49,14 @@ public final class DevCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "where everything is kept (default: a folder that is deleted at the end)")
+            description = "data directory (default: a temporary directory that is deleted on exit)")
     private @Nullable Path data;
 
     @Option(
             names = "--bookies",
             paramLabel = "N",
             defaultValue = "3",
-            description = "how many bookies, 1 to 16 (default ${DEFAULT-VALUE})")
+            description = "number of bookies, 1 to 16 (default: ${DEFAULT-VALUE})")
     private int bookies;
 
     @Option(
@@ -70,7 +70,7 @@ public final class DevCommand implements Callable<Integer> {
             names = "--bookie-port",
             paramLabel = "P0",
             defaultValue = "0",
-            description = "bookie k = 0, 1, … listens on P0 + k; 0 for any free ports (default)")
+            description = "port of the first bookie, with the other bookies on the following ports (default: any free ports)")
     private int bookiePort;
 
     @Option(
@@ -82,14 +82,14 @@ public final class DevCommand implements Callable<Integer> {
 
     @Option(
             names = "--tls",
-            description = "encrypts everything between bookies and clients, with certificates made on the spot")
+            description = "use TLS between bookies and clients, with automatically generated certificates")
     private boolean tls;
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
             description =
-                    "a setting of the bookies (memory=256MiB), of the proxy (proxy.cors.origins=http://localhost:5173) or of its client (client.stream.read-grace=1s); may be repeated")
+                    "override a setting of the bookies (memory=256MiB), the proxy (proxy.cors.origins=http://localhost:5173) or the proxy's client (client.stream.read-grace=1s); may be repeated")
     private Map<String, String> settings = new LinkedHashMap<>();
 
     @Mixin
@@ -177,11 +177,14 @@ public final class DevCommand implements Callable<Integer> {
         return config;
     }
 
-    /** The admin servers of the bookies, in their order. */
+    /** The admin HTTP servers of the bookies, in the order of the bookies. */
     private static final class Admins implements AutoCloseable {
         private final List<BookieAdmin> all = new ArrayList<>();
 
-        /** With a port of its own for each bookie: from the configured one on, or any. */
+        /**
+         * Starts the admin server of the next bookie and returns the bookie's configuration with that address. The
+         * servers use consecutive ports from the configured one, or any free ports if that is 0.
+         */
         BookieConfig listen(BookieConfig bookie) {
             if (!bookie.admin().on()) {
                 return bookie;
@@ -209,7 +212,10 @@ public final class DevCommand implements Callable<Integer> {
         }
     }
 
-    /** Without the note the cluster can be used all the same: its URI has to be named then. */
+    /**
+     * Publishes the cluster's endpoints for other commands, and returns whether that succeeded. A failure is only a
+     * warning, because the cluster can still be selected with {@code --metadata}.
+     */
     private static boolean note(
             Path folder,
             String uri,
@@ -230,13 +236,13 @@ public final class DevCommand implements Callable<Integer> {
             return true;
         } catch (IOException e) {
             System.err.println(
-                    "cannot note this cluster for other commands at %s (%s); give them --metadata %s or set XDG_RUNTIME_DIR to a folder of yours"
+                    "cannot register this cluster for other commands in %s (%s); pass them --metadata %s, or set XDG_RUNTIME_DIR to a writable directory"
                             .formatted(DevDiscovery.file(), FileReason.of(e), uri));
             return false;
         }
     }
 
-    /** What was set on the command line over what the embedded cluster chose. */
+    /** Returns a bookie's configuration: the command line's settings over those that the embedded cluster chose. */
     private BookieConfig tune(BookieConfig chosen, @Nullable DevCertificates certificates) {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("bookie.port", Integer.toString(chosen.bind().port()));

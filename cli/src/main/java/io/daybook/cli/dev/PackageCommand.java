@@ -5,10 +5,13 @@ import io.daybook.cli.support.ExitCode;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code daybook package} is the source tree's own; it is listed here so that help knows it. */
+/**
+ * Placeholder that lists {@code daybook package} in the help. The launcher script of the source tree runs the real
+ * command.
+ */
 @Command(
         name = "package",
-        description = "Builds what others install: an archive, a Debian package and a Maven repository.",
+        description = "Builds the release artifacts: an archive, a Debian package and a Maven repository. Available only in the source tree.",
         footer = {"", "Example: ./daybook package"})
 public final class PackageCommand implements Callable<Integer> {
 

@@ -5,7 +5,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** One SHA-256 over a sequence of records, each with its length, so that content, order and boundaries all count. One thread. */
+/**
+ * Computes one SHA-256 digest over a sequence of records. Each record is prefixed with its length, so the digest covers
+ * content, order and record boundaries. Not thread-safe.
+ */
 final class RecordDigest {
     private final MessageDigest sha256;
     private final ByteBuffer length = ByteBuffer.allocate(4);
@@ -17,7 +20,7 @@ final class RecordDigest {
         try {
             sha256 = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("this JVM does not support SHA-256", e);
         }
     }
 
@@ -36,7 +39,7 @@ final class RecordDigest {
         return bytes;
     }
 
-    /** The digest of all records so far; ends the sequence. */
+    /** Returns the digest in hexadecimal. No records may be added afterwards. */
     String finish() {
         return HexFormat.of().formatHex(sha256.digest());
     }

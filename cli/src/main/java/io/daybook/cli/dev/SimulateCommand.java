@@ -16,11 +16,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook simulate}: random failure schedules of the production classes, on simulated clocks, networks and disks. */
+/**
+ * {@code daybook simulate}: runs the production code under random failures, on simulated clocks, networks and disks.
+ */
 @Command(
         name = "simulate",
         description =
-                "Runs random failure schedules in the simulator and checks the invariants; a failing seed is printed and can be replayed.",
+                "Runs random failure schedules in the deterministic simulator and checks the invariants. The seed of a failing schedule is printed, so that it can be replayed.",
         footer = {
             "",
             "Examples: daybook simulate --runs 20000",
@@ -35,45 +37,45 @@ public final class SimulateCommand implements Callable<Integer> {
             names = "--layer",
             paramLabel = "LAYER",
             defaultValue = "all",
-            description = "ledger, stream, proxy, cluster or all (default)")
+            description = "run the scenarios of one layer: ledger, stream, proxy, cluster or all (default: all)")
     private String layer = "all";
 
     @Option(
             names = "--scenario",
             paramLabel = "NAME",
             defaultValue = "all",
-            description = "one scenario alone, such as takeover or takeover-on-disk")
+            description = "run only this scenario, such as takeover or takeover-on-disk")
     private String scenario = "all";
 
     @Option(
             names = "--seed",
             paramLabel = "S",
             description =
-                    "replay this one schedule; if it fails, show its last events and shrink it; with --runs the first seed")
+                    "replay the schedule with this seed, and if it fails, print its last events and shrink it; with --runs, the first seed")
     private @Nullable Long seed;
 
     @Option(
             names = "--replay",
-            paramLabel = "WORD",
-            description = "replay a shrunk schedule, such as takeover/42/strike:0,3, as a failure prints it")
+            paramLabel = "SCHEDULE",
+            description = "replay a shrunk schedule that a failure printed, such as takeover/42/strike:0,3")
     private @Nullable String replay;
 
     @Option(
             names = "--runs",
             paramLabel = "N",
             description =
-                    "how many schedules (default 1000; slow scenarios take a 40th); with --mutants at most for each bug (default 1000000)")
+                    "number of schedules, of which slow scenarios run one in 40 (default: 1000); with --mutants, the maximum per bug (default: 1000000)")
     private @Nullable Long runs;
 
     @Option(
             names = "--mutants",
-            description = "plant one bug after the other and see after how many schedules each is found")
+            description = "plant known bugs one at a time, and report how many schedules it takes to find each")
     private boolean mutants;
 
     @Option(
             names = "--threads",
             paramLabel = "N",
-            description = "schedules at a time (default one per core); the findings do not depend on it")
+            description = "number of schedules to run in parallel, which does not affect the results (default: one per core)")
     private int threads = Runtime.getRuntime().availableProcessors();
 
     @Mixin
@@ -82,18 +84,18 @@ public final class SimulateCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (runs != null && runs < 1) {
-            throw new CommandFailure(ExitCode.USAGE, "--runs is %d; give 1 or more".formatted(runs));
+            throw new CommandFailure(ExitCode.USAGE, "--runs is %d; use 1 or more".formatted(runs));
         }
         ToolProvider simulator = ToolProvider.findFirst("daybook-simulate")
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.FAILED,
                         "the simulator is not on the class path; start the program with ./daybook simulate"));
         if (threads < 1) {
-            throw new CommandFailure(ExitCode.USAGE, "--threads is %d; give 1 or more".formatted(threads));
+            throw new CommandFailure(ExitCode.USAGE, "--threads is %d; use 1 or more".formatted(threads));
         }
         if (replay != null && (mutants || seed != null || runs != null)) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "--replay names a schedule by itself; leave out --seed, --runs and --mutants");
+                    ExitCode.USAGE, "--replay already identifies a schedule; omit --seed, --runs and --mutants");
         }
         boolean one = seed != null && runs == null && !mutants;
         long first = seed == null ? 1 : seed;

@@ -6,16 +6,19 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code daybook test} is the launcher's own; it is listed here so that help knows it. */
+/**
+ * Placeholder that lists {@code daybook test} in the help. The launcher script of the source tree runs the real
+ * command.
+ */
 @Command(
         name = "test",
-        description = "Builds Daybook with all checks and runs its tests.",
+        description = "Builds Daybook with all checks and runs its tests. Available only in the source tree.",
         footer = {"", "Example: ./daybook test"})
 public final class TestCommand implements Callable<Integer> {
 
     @Option(
             names = "--all",
-            description = "also run the long tests, those that need external tools, and the benchmarks with limits")
+            description = "also run the long tests, the tests that need external tools, and the benchmarks that have thresholds")
     private boolean all;
 
     @Override

@@ -22,11 +22,11 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "tutorial",
         description =
-                "Runs a lesson against a cluster of its own; without a number, lists them. Their source is in tutorials/.",
+                "Runs a tutorial on a temporary cluster. Without a number, it lists the tutorials. Their source code is in tutorials/.",
         footer = {"", "Example: daybook tutorial 1"})
 public final class TutorialCommand implements Callable<Integer> {
 
-    /** What a lesson's {@code main} does. */
+    /** The {@code main} method of a lesson. */
     private interface Program {
         void run(String cluster) throws Exception;
     }
@@ -43,7 +43,7 @@ public final class TutorialCommand implements Callable<Integer> {
             new Lesson("time travel", TimeTravel::main),
             new Lesson("snapshots of a state machine", Snapshots::main));
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "N", description = "which lesson")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "N", description = "number of the tutorial")
     private @Nullable Integer number;
 
     @Override
@@ -59,13 +59,16 @@ public final class TutorialCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.USAGE, "there is no lesson %d; choose 1 to %d".formatted(chosen, LESSONS.size()));
         }
-        // the cluster's files are deleted before the process ends; until then a lesson, which takes seconds, goes on
+        // The shutdown signal is closed last, so that the cluster's files are deleted before the process exits. After
+        // Ctrl-C the lesson, which takes only seconds, runs to its end.
         try (ShutdownSignal ending = new ShutdownSignal();
                 EmbeddedBookies cluster = EmbeddedBookies.start(3)) {
             try {
                 LESSONS.get(chosen - 1).program().run(cluster.uri().toString());
             } catch (Exception failure) {
-                if (ending.told()) { // and so its second process was, whatever came of that
+                if (ending.told()) {
+                    // The signal has also stopped the lesson's child process, so the failure is only a consequence of
+                    // it.
                     throw CommandFailure.quiet(ExitCode.INTERRUPTED, String.valueOf(failure.getMessage()));
                 }
                 throw failure;

@@ -11,13 +11,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook zookeeper}: one server, for small set-ups. */
+/** {@code daybook zookeeper}: runs a standalone ZooKeeper server for small installations. */
 @Command(
         name = "zookeeper",
         description = "Runs a single ZooKeeper server on this machine until it is interrupted.",
         footer = {
             "",
-            "Exits with 1 when the server ended by itself, as it does when its disk is full.",
+            "Exits with 1 if the server stops because of an error, such as a full disk.",
             "",
             "Example: daybook zookeeper --data zk --port 2181"
         })
@@ -27,14 +27,14 @@ public final class ZooKeeperCommand implements Callable<Integer> {
             names = "--data",
             paramLabel = "DIR",
             required = true,
-            description = "where it keeps its data; made if missing")
+            description = "data directory; created if missing")
     private Path data = Path.of("");
 
     @Option(
             names = "--port",
             paramLabel = "PORT",
             defaultValue = "2181",
-            description = "port to listen on, 0 for any free one (default ${DEFAULT-VALUE})")
+            description = "port to listen on, or 0 for any free port (default: ${DEFAULT-VALUE})")
     private int port;
 
     @Mixin

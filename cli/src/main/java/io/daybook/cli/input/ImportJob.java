@@ -47,7 +47,7 @@ public final class ImportJob implements AutoCloseable {
         this.inFlight = inFlight;
     }
 
-    /** The input, whose reads throw once this import has failed or was interrupted. */
+    /** Returns the input. Its reads throw once this import has failed or was interrupted. */
     public InputStream input() {
         return input;
     }
@@ -76,7 +76,9 @@ public final class ImportJob implements AutoCloseable {
         input.stop(new CompletionException(Futures.cause(failure)));
     }
 
-    /** Notes whether a failure of the writer says that acknowledged records are lost. */
+    /**
+     * Records whether a failure of the writer means that acknowledged records are lost, or that the stream is deleted.
+     */
     public synchronized void noteLoss(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             acknowledgedLost |= cause instanceof StreamException.DataLost;
@@ -123,12 +125,12 @@ public final class ImportJob implements AutoCloseable {
         inFlight.awaitAll();
     }
 
-    /** How many appends have been acknowledged. */
+    /** Returns the number of acknowledged appends. */
     public synchronized long stored() {
         return stored;
     }
 
-    /** Says what was stored, for example "stored 50 records in stream orders". */
+    /** Describes what was stored, for example "stored 50 records in stream orders". */
     public synchronized String describeStored(String unit, String destination) {
         if (acknowledgedLost) {
             return "%d %s were acknowledged, but %s has lost %s".formatted(stored, unit, destination, unit);
@@ -137,10 +139,10 @@ public final class ImportJob implements AutoCloseable {
         return uncertain == 0 ? text : "%s, and %d more may have been stored".formatted(text, uncertain);
     }
 
-    /** Says at which line of the input to resume. */
+    /** Describes at which line of the input to resume. */
     public synchronized String describeResume() {
         if (streamDeleted) {
-            return "they are gone with the stream, so an import into a new stream starts at line 1";
+            return "they were deleted with the stream, so an import into a new stream starts at line 1";
         }
         if (acknowledgedLost) {
             return "read the stream to find the last record that remains, and resume after its line";
@@ -158,7 +160,7 @@ public final class ImportJob implements AutoCloseable {
      * Returns the exception that ends the command. A failed append takes precedence over {@code thrown}, because it
      * concerns an earlier line.
      *
-     * @param summary is added to the message
+     * @param summary text to add to the message
      */
     public synchronized RuntimeException failure(Exception thrown, String summary) {
         Throwable cause = Futures.cause(firstFailure != null ? firstFailure : thrown);

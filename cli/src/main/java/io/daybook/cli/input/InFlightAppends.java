@@ -7,11 +7,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Bounds the bytes that one feeding thread has outstanding in asynchronous appends, and keeps their first failure. {@link #awaitRoom} and {@link
- * #drain} are for the feeding thread; completions come from any.
+ * Applies back-pressure to a thread that starts asynchronous appends, by limiting the bytes in flight. It also records
+ * the first failure of an append.
+ *
+ * <p>Thread safety: one thread calls the methods; appends may complete on any thread.
  */
 public final class InFlightAppends {
-    private static final int OVERHEAD_BYTES = 1 << 10; // so that many tiny records are bounded too
+    // Added to the size of each record, so that the number of tiny records is limited too.
+    private static final int OVERHEAD_BYTES = 1 << 10;
     private static final int BYTES_MAX = 16 << 20;
 
     private static final long NOTICE_SECONDS = 5;
@@ -19,19 +22,23 @@ public final class InFlightAppends {
     private final Semaphore free = new Semaphore(BYTES_MAX);
     private final int weightMin;
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
-    private boolean noticed; // the feeding thread's
+    // Accessed only by the appending thread.
+    private boolean noticed;
 
     public InFlightAppends() {
         this(BYTES_MAX / OVERHEAD_BYTES);
     }
 
-    /** At most {@code countMax} at a time, or fewer where they are large. */
+    /** Creates an instance that also limits the number of appends in flight to {@code countMax}. */
     public InFlightAppends(int countMax) {
         int count = Math.min(countMax, BYTES_MAX / OVERHEAD_BYTES);
         weightMin = (BYTES_MAX + count - 1) / count;
     }
 
-    /** Waits for room for a record of so many bytes; call before appending it. Throws the first failure of an earlier one. */
+    /**
+     * Blocks until a record of {@code bytes} fits within the limit. Call it before starting the append. Throws the
+     * first failure of an earlier append, if there is one.
+     */
     public void awaitRoom(int bytes) throws InterruptedException {
         acquire(weight(bytes));
         if (failure.get() != null) {
@@ -40,7 +47,7 @@ public final class InFlightAppends {
         }
     }
 
-    /** Counts a started append of so many bytes until it completes. */
+    /** Counts {@code bytes} as in flight until {@code append} completes. */
     public void add(int bytes, CompletableFuture<?> append) {
         append.whenComplete((result, problem) -> {
             if (problem != null) {
@@ -50,7 +57,7 @@ public final class InFlightAppends {
         });
     }
 
-    /** Waits until all have completed. Throws the first failure. */
+    /** Waits until all appends have completed, and throws the first failure, if there is one. */
     public void drain() throws InterruptedException {
         awaitAll();
         throwFailure();
@@ -62,7 +69,7 @@ public final class InFlightAppends {
         free.release(BYTES_MAX);
     }
 
-    /** A user who waits longer than a moment is told why nothing seems to happen. */
+    /** Acquires permits. Prints a warning, once, if no append completes for several seconds. */
     private void acquire(int permits) throws InterruptedException {
         int before = free.availablePermits();
         while (!free.tryAcquire(permits, NOTICE_SECONDS, TimeUnit.SECONDS)) {

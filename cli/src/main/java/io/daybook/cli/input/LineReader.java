@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Cuts a byte stream into lines, as bytes and without their line feeds. One thread. */
+/** Splits a byte stream into lines, which are returned as bytes without the line feed. Not thread-safe. */
 public final class LineReader {
     private final InputStream in;
     private final int lineBytesMax;
@@ -17,17 +17,23 @@ public final class LineReader {
     private int position;
     private int limit;
     private long lines;
-    private long carriageReturns; // lines that end with one
-    private boolean marked; // the first line begins as UTF-8 files of Windows do
+    // The number of lines that end with a carriage return.
+    private long carriageReturns;
+    // Whether the first line starts with a UTF-8 byte-order mark.
+    private boolean marked;
     private boolean ended;
 
-    /** @param lineBytesMax longest line allowed, in bytes */
+    /** Creates a reader that rejects lines longer than {@code lineBytesMax} bytes. */
     public LineReader(InputStream in, int lineBytesMax) {
         this.in = in;
         this.lineBytesMax = lineBytesMax;
     }
 
-    /** The next line, or null at the end; a last line without a line feed counts. A line over the limit fails the command. */
+    /**
+     * Returns the next line, or null at the end of the input. The last line need not end with a line feed.
+     *
+     * @throws CommandFailure if the line is too long
+     */
     public byte @Nullable [] next() throws IOException {
         begun.reset();
         while (true) {
@@ -44,7 +50,8 @@ public final class LineReader {
             limit = ended ? -1 : in.read(buffer);
             if (limit < 0) {
                 limit = 0;
-                ended = true; // a terminal would go on after the end
+                // Remember the end of input, because a terminal would accept more input after it.
+                ended = true;
                 if (!some) {
                     return null;
                 }
@@ -53,17 +60,20 @@ public final class LineReader {
         }
     }
 
-    /** The number of the line that {@link #next} returned last, starting at 1. */
+    /** Returns the number of the line that {@link #next} returned last, starting at 1. */
     public long lineNumber() {
         return lines;
     }
 
-    /** Whether {@link #next} can go on without waiting for input. */
+    /** Returns whether {@link #next} has input to read without blocking. */
     boolean ready() throws IOException {
         return position < limit || in.available() > 0;
     }
 
-    /** Says on standard error what the lines have kept that their writer may not have meant to be in them. */
+    /**
+     * Warns on standard error if the lines contain carriage returns or a byte-order mark, which are probably
+     * unintended.
+     */
     public void printRemark() {
         String remark = remark();
         if (remark != null) {
@@ -73,10 +83,10 @@ public final class LineReader {
 
     private @Nullable String remark() {
         if (lines > 0 && carriageReturns == lines) {
-            return "each line ended as lines of Windows do, and has kept its carriage return; 'tr -d \"\\r\"' before this command removes them";
+            return "the input has Windows line endings, so each record ends with a carriage return; to remove them, pipe the input through 'tr -d \"\\r\"'";
         }
         return marked
-                ? "the first line has kept the byte-order mark that it begins with; 'tail -c +4 FILE' leaves it out"
+                ? "the input starts with a byte-order mark, which is now part of the first record; to remove it, use 'tail -c +4 FILE'"
                 : null;
     }
 
@@ -98,7 +108,7 @@ public final class LineReader {
         if (begun.size() + end - position > lineBytesMax) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "line %d is longer than %d bytes, the most one record may have; split it"
+                    "line %d is longer than %d bytes, the maximum size of a record; split it"
                             .formatted(lines + 1, lineBytesMax));
         }
         begun.write(buffer, position, end - position);

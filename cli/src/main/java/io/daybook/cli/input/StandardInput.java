@@ -9,9 +9,10 @@ import java.nio.ByteBuffer;
 import java.util.Locale;
 
 /**
- * Where records come from: bytes as they are.
+ * Wraps standard input so that a read error fails the command with a clear message.
  *
- * <p>What cannot be read ends the command with the reason. So does text that is marked as UTF-16 or UTF-32: it has line feeds inside its characters.
+ * <p>It also rejects input that starts with a UTF-16 or UTF-32 byte-order mark. Such text cannot be split at line-feed
+ * bytes, because those also occur inside its characters.
  */
 public final class StandardInput extends FilterInputStream {
     private boolean begun;
@@ -20,7 +21,7 @@ public final class StandardInput extends FilterInputStream {
         super(from);
     }
 
-    /** Makes this the {@link System#in} of the process. */
+    /** Installs this wrapper as {@link System#in}. */
     public static void install() {
         System.setIn(new StandardInput(System.in));
     }
@@ -38,7 +39,7 @@ public final class StandardInput extends FilterInputStream {
             if (!begun && count >= 4 && wide(into, offset)) {
                 throw new CommandFailure(
                         ExitCode.REFUSED,
-                        "standard input is UTF-16 or UTF-32 text, which cannot be cut into lines of bytes; convert it first, for example with"
+                        "standard input is UTF-16 or UTF-32 text, which cannot be split into lines; convert it first, for example with"
                                 + " iconv -f UTF-16 -t UTF-8");
             }
             begun = true;
@@ -47,13 +48,15 @@ public final class StandardInput extends FilterInputStream {
             String reason = String.valueOf(e.getMessage());
             if (reason.toLowerCase(Locale.ROOT).contains("bad file descriptor")) {
                 throw new CommandFailure(
-                        ExitCode.USAGE, "standard input is closed; give the lines there, or </dev/null for none", e);
+                        ExitCode.USAGE, "standard input is closed; pipe the input to the command, or use </dev/null for empty input", e);
             }
             throw new CommandFailure(ExitCode.FAILED, "cannot read standard input (%s)".formatted(reason), e);
         }
     }
 
-    /** Whether a byte-order mark and a character of ASCII, or the mark of UTF-32, stand there. */
+    /**
+     * Returns whether the bytes start with a UTF-32 byte-order mark, or with a UTF-16 one and a single-byte character.
+     */
     private static boolean wide(byte[] bytes, int at) {
         int first = ByteBuffer.wrap(bytes, at, 4).getInt();
         return (first & 0xFFFF00FF) == 0xFFFE0000 || (first & 0xFFFFFF00) == 0xFEFF0000 || first == 0x0000FEFF;

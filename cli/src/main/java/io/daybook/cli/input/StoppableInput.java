@@ -19,7 +19,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread safety: {@link #stop} may be called from any thread; one thread reads.
  */
 final class StoppableInput extends InputStream {
-    /** Ctrl-C also kills the program that feeds a pipe, and the end of its output can arrive just before the signal. */
+    /**
+     * How long to wait for a signal if the input ends inside a line. Ctrl-C also kills the program that feeds a pipe,
+     * and the end of its output can arrive just before the signal.
+     */
     private static final long SIGNAL_GRACE_MILLIS = 100;
 
     private final InputStream source;

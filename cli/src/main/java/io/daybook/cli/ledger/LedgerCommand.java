@@ -46,10 +46,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook ledger …}: ledgers below the streams, one entry per line of text. */
+/** {@code daybook ledger …}: direct access to ledgers. Each line of input or output is one entry. */
 @Command(
         name = "ledger",
-        description = "Ledgers: append-only sequences of entries, written once.",
+        description = "Creates, reads and manages ledgers, the append-only sequences of entries that streams are built from.",
         subcommands = {
             LedgerCommand.Create.class,
             LedgerCommand.Append.class,
@@ -62,12 +62,12 @@ import picocli.CommandLine.Parameters;
         })
 public final class LedgerCommand extends CommandGroup {
 
-    /** What every ledger command takes. */
+    /** Base class of the {@code ledger} commands. */
     abstract static class Base extends ConnectedCommand {
         @Option(
                 names = "--password-file",
                 paramLabel = "FILE",
-                description = "file that holds the ledger's password, all its bytes")
+                description = "file whose entire content, including any trailing newline, is the ledger's password")
         private @Nullable Path passwordFile;
 
         Password password() {
@@ -89,20 +89,20 @@ public final class LedgerCommand extends CommandGroup {
         }
     }
 
-    /** What commands that make a ledger take. */
+    /** Base class of the commands that create a ledger. */
     abstract static class Maker extends Base {
         @Option(
                 names = "--replication",
                 paramLabel = "E/Qw/Qa",
                 defaultValue = "3/3/2",
-                description = "bookies, copies, acknowledgements (default ${DEFAULT-VALUE})")
+                description = "ensemble size, write quorum and ack quorum (default: ${DEFAULT-VALUE})")
         private Replication replication = Replication.DEFAULT;
 
         @Option(
                 names = "--digest",
                 paramLabel = "TYPE",
                 defaultValue = "CRC32C",
-                description = "CRC32C (default), CRC32, HMAC or DUMMY")
+                description = "checksum type: CRC32C, CRC32, HMAC or DUMMY (default: CRC32C)")
         private DigestType digest = DigestType.CRC32C;
 
         LedgerWriter create(Connection connection) {
@@ -130,7 +130,7 @@ public final class LedgerCommand extends CommandGroup {
 
     @Command(
             name = "create",
-            description = "Makes an empty, closed ledger and prints its id.",
+            description = "Creates an empty, closed ledger and prints its id.",
             footer = {"", "Example: daybook ledger create --replication 3/3/2"})
     static final class Create extends Maker {
         @Override
@@ -144,12 +144,12 @@ public final class LedgerCommand extends CommandGroup {
     @Command(
             name = "append",
             description = {
-                "Creates a ledger, appends each line of standard input as one entry, closes the ledger and prints its id.",
-                "On a failure, SIGTERM or Ctrl-C, it says how many entries it stored and where to resume."
+                "Appends each line of standard input as one entry to a new ledger. It then closes the ledger and prints its id.",
+                "On a failure, SIGTERM or Ctrl-C, it reports how many entries it stored and where to resume."
             },
             footer = {"", "Example: seq 1 1000 | daybook ledger append"})
     static final class Append extends Maker {
-        @Option(names = "--no-close", description = "leave the ledger open, as a writer that vanished would")
+        @Option(names = "--no-close", description = "leave the ledger open, as a crashed writer would")
         private boolean noClose;
 
         @Override
@@ -158,7 +158,9 @@ public final class LedgerCommand extends CommandGroup {
             try (ImportJob job = new ImportJob(System.in, new InFlightAppends(connection.windowEntries()))) {
                 LineReader lines =
                         new LineReader(job.input(), connection.ledgers().payloadBytesMax());
-                byte[] first = lines.next(); // unreadable input leaves no ledger behind
+                // Read the first line before creating the ledger, so that unreadable input leaves no empty ledger
+                // behind.
+                byte[] first = lines.next();
                 LedgerWriter writer = create(connection);
                 job.interruptOnExit();
                 writer.ended().thenAccept(failure -> {
@@ -204,7 +206,7 @@ public final class LedgerCommand extends CommandGroup {
         }
     }
 
-    /** Commands about one existing ledger. */
+    /** Base class of the commands that operate on one existing ledger. */
     abstract static class OnLedger extends Base {
         @Parameters(index = "0", paramLabel = "LEDGER", description = "the ledger's id")
         private LedgerId ledger = new LedgerId(0);
@@ -222,10 +224,10 @@ public final class LedgerCommand extends CommandGroup {
         private static final int ENTRIES_PER_READ = 500;
         private static final long BYTES_PER_READ = 4 << 20;
 
-        @Option(names = "--from", paramLabel = "ENTRY", description = "first entry (default 0)")
+        @Option(names = "--from", paramLabel = "ENTRY", description = "id of the first entry to print (default: 0)")
         private @Nullable Long first;
 
-        @Option(names = "--to", paramLabel = "ENTRY", description = "last entry (default: the last confirmed one)")
+        @Option(names = "--to", paramLabel = "ENTRY", description = "id of the last entry to print (default: the last add confirmed)")
         private @Nullable Long to;
 
         @Override
@@ -234,7 +236,7 @@ public final class LedgerCommand extends CommandGroup {
             if (from < 0 || (to != null && to < from)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "there are no entries %d to %s: ids count from 0 upwards; correct --from or --to"
+                        "there are no entries %d to %s: entry ids start at 0 and ascend; correct --from or --to"
                                 .formatted(from, to == null ? "the last" : to.toString()));
             }
         }
@@ -267,7 +269,8 @@ public final class LedgerCommand extends CommandGroup {
                         }
                         next += entries.size();
                     } finally {
-                        out.flush(); // also after a failure: the entries before it are good
+                        // Flush after a failure too, because the entries before it are valid.
+                        out.flush();
                     }
                 }
                 return ExitCode.OK;
@@ -346,7 +349,8 @@ public final class LedgerCommand extends CommandGroup {
             }
             for (int i = 0; i < ids.size(); i++) {
                 LedgerMetadata record = Connection.unlessGone(records.get(i));
-                if (record != null) { // deleted since it was listed
+                if (record != null) {
+                    // Skip a ledger that was deleted after it was listed.
                     LedgerOwners.Use use = owners.find(ids.get(i), record);
                     table.row(
                             ids.get(i).value(),
@@ -381,7 +385,8 @@ public final class LedgerCommand extends CommandGroup {
             }
             try (LedgerReader reader =
                     connection.ledgers().openAndRecover(ledger(), open()).join()) {
-                connection.ledgers().decisions(ledger()).join(); // kept for 'ledger trace' before this process ends
+                // Wait until the recovery's decisions are stored for 'ledger trace', before this process exits.
+                connection.ledgers().decisions(ledger()).join();
                 List<RepairHint> hints =
                         connection.ledgers().repairHints(ledger()).join();
                 print(connection, ledger(), reader.metadata(), hints, output.json());
@@ -393,7 +398,7 @@ public final class LedgerCommand extends CommandGroup {
     @Command(
             name = "trace",
             description =
-                    "Prints how a ledger came to its bookies and its end: decisions of recoveries, and of writers that met trouble.",
+                    "Prints the history of a ledger's ensembles and last entry. It shows the decisions that recoveries made, and those that the writer made after failures.",
             footer = {"", "Example: daybook ledger trace 12"})
     static final class Trace extends OnLedger {
         @Override
@@ -410,7 +415,7 @@ public final class LedgerCommand extends CommandGroup {
             print(connection, ledger(), record, hints, false);
             System.out.println();
             if (decisions.isEmpty()) {
-                System.out.println("no decisions were kept: its writer met no trouble, and nobody recovered it");
+                System.out.println("no decisions were recorded: the writer had no failures, and the ledger was never recovered");
             }
             decisions.forEach(System.out::println);
             return ExitCode.OK;
@@ -427,7 +432,7 @@ public final class LedgerCommand extends CommandGroup {
     static final class Delete extends OnLedger {
         @Option(
                 names = "--force",
-                description = "delete it also if it cannot be sealed because too many of its bookies are gone")
+                description = "delete the ledger even if it cannot be recovered because too many of its bookies are lost")
         private boolean force;
 
         @Mixin

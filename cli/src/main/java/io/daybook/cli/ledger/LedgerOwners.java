@@ -24,9 +24,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the stream that a ledger belongs to, and the owner of that stream, for commands that name a ledger.
+ * Looks up the stream that a ledger belongs to, and the owner of that stream.
  *
- * <p>Each stream is read once, so an instance is a snapshot. Its methods block, and are for the command's thread.
+ * <p>Each stream's metadata is read only once, so an instance is a snapshot. The methods block. Not thread-safe.
  */
 public final class LedgerOwners {
     private final MetaStore store;
@@ -34,14 +34,14 @@ public final class LedgerOwners {
     private final Map<StreamKey, Stream> streams = new LinkedHashMap<>();
 
     /**
-     * What a ledger is used for.
+     * How a ledger is used by a stream.
      *
      * @param stream the stream's name, or its id if its metadata is deleted or unreadable; empty for a plain ledger
      * @param namespace the path of the stream's namespace; empty for a plain ledger
      * @param owner the stream's owner, or an empty string if it has none
      * @param ownerLive whether the owner's process is still registered
      * @param segment the ledger's segment, or null if the stream does not list it
-     * @param unlisted whether the stream has moved the ledger to its garbage
+     * @param unlisted whether the stream has scheduled the ledger for deletion
      */
     public record Use(
             String stream,
@@ -62,7 +62,9 @@ public final class LedgerOwners {
             return stream.isEmpty() ? "ledger " + ledger : "ledger %s (%s)".formatted(ledger, describeStream());
         }
 
-        /** Returns how to get rid of the ledger if its segment was given up or removed, or else null. */
+        /**
+         * Returns advice on how to delete the ledger if its segment was force-closed or removed, and null otherwise.
+         */
         @Nullable
         String disposal(LedgerId ledger) {
             if (unlisted) {
@@ -116,7 +118,9 @@ public final class LedgerOwners {
         this(access.store(), access.home().loop());
     }
 
-    /** Reads the ledger's metadata from {@code ledgers} and returns its use. A deleted ledger has none. */
+    /**
+     * Reads the ledger's metadata from {@code ledgers} and returns its usage, or {@link Usage#NONE} if it is deleted.
+     */
     public Use find(LedgerId ledger, LedgerMetadataStore ledgers) {
         Versioned<LedgerMetadata> found;
         try {
@@ -171,7 +175,9 @@ public final class LedgerOwners {
         }
     }
 
-    /** Commands about ledgers are needed most when metadata is damaged, so a failed lookup is shown, not thrown. */
+    /**
+     * Describes a failed lookup instead of throwing, because ledger commands are needed most when metadata is damaged.
+     */
     private static String unknown(CompletionException failure) {
         if (Futures.cause(failure) instanceof DaybookException known) {
             return "(unknown: %s)".formatted(known.getMessage());

@@ -34,7 +34,7 @@ public final class LedgerTable {
                 .toArray());
     }
 
-    /** Prints the rows, and on standard error what to do about ledgers whose records were given up. */
+    /** Prints the rows. Advice on ledgers that their streams no longer need goes to standard error. */
     public void print(PrintStream out, boolean json) {
         table.print(out, json);
         advice.forEach(System.err::println);

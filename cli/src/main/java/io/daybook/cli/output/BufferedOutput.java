@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
 
-/** Lines of results on standard output, gathered into large writes. One thread. */
+/** Buffers output lines and writes them in large blocks. Not thread-safe. */
 public final class BufferedOutput {
     private static final byte[] LINE_FEED = {'\n'};
 
@@ -42,7 +42,7 @@ public final class BufferedOutput {
         used += bytes.length;
     }
 
-    /** Hands everything to the operating system. */
+    /** Writes the buffered bytes to the underlying stream, and flushes it. */
     public void flush() {
         write(buffer, used);
         used = 0;

@@ -6,10 +6,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How a command prints its result. */
+/** The {@code --output} option, which selects text or JSON for a command's result. */
 public final class OutputOptions {
 
-    /** Forms of output. */
     enum Format {
         TEXT,
         JSON
@@ -19,15 +18,15 @@ public final class OutputOptions {
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             defaultValue = "text",
-            description = "text (default) or json: one JSON value per line on standard output")
+            description = "'text', or 'json' for one JSON value per line on standard output (default: text)")
     private Format format = Format.TEXT;
 
-    /** Says that a metadata server can be used. */
+    /** Prints the line that announces that a ZooKeeper server is ready. */
     public void ready(String metadata) {
         ready(metadata, null, List.of());
     }
 
-    /** Says that a cluster can be used; {@code http} is where its proxy listens. */
+    /** Prints the line that announces that a cluster is ready. {@code http} is the address of its proxy. */
     public void ready(String metadata, @Nullable String http, List<String> bookies) {
         if (json()) {
             Map<String, Object> line = new LinkedHashMap<>();

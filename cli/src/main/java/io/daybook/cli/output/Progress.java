@@ -8,8 +8,8 @@ import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows how far a long command is, on standard error: a bar with rate and time left on a terminal, a plain line every two
- * seconds elsewhere. {@link #step} is cheap and for one thread.
+ * Shows the progress of a long command on standard error. On a terminal it draws a bar with the rate and the remaining
+ * time; otherwise it prints a line every two seconds. Not thread-safe.
  */
 public final class Progress implements AutoCloseable {
     private static final long LINE_EVERY_NANOS = Duration.ofSeconds(2).toNanos();
@@ -24,7 +24,11 @@ public final class Progress implements AutoCloseable {
     private long done;
     private long lastLineNanos;
 
-    /** @param total how many steps there will be, 0 or less if nobody knows */
+    /**
+     * Starts to show progress.
+     *
+     * @param total the total number of steps, or 0 or less if it is unknown
+     */
     public Progress(String task, String unit, long total, Clock clock) {
         this.task = task;
         this.unit = unit;
@@ -49,12 +53,15 @@ public final class Progress implements AutoCloseable {
             bar.stepBy(count);
             return;
         }
-        if ((done & 1023) < count) { // look at the clock now and then only
+        if ((done & 1023) < count) {
+            // Read the clock only once every 1024 steps, to keep this method cheap.
             lineIfDue();
         }
     }
 
-    /** As many steps as make {@code total} of them; for callers that come a few times a second rather than with each step. */
+    /**
+     * Sets the number of completed steps. Meant for callers that report a few times per second, not after each step.
+     */
     public void reach(long total) {
         long more = total - done;
         done = total;

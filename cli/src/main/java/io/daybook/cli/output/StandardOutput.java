@@ -11,10 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * Where results go: bytes to the operating system, unbuffered, UTF-8 whatever the locale says.
+ * An unbuffered standard output that always uses UTF-8, regardless of the locale.
  *
- * <p>Other than {@link System#out}, which forgets that a write failed, this ends the command: quietly if whoever read the pipe has seen enough, with the
- * reason otherwise.
+ * <p>The default {@link System#out} ignores write errors. This stream fails the command instead: silently if the reader
+ * has closed the pipe, and with a message otherwise.
  */
 public final class StandardOutput extends OutputStream {
     private final OutputStream to;
@@ -23,7 +23,7 @@ public final class StandardOutput extends OutputStream {
         this.to = to;
     }
 
-    /** Makes this the {@link System#out} of the process. */
+    /** Installs this stream as {@link System#out}. */
     public static void install() {
         System.setOut(new PrintStream(
                 new StandardOutput(new FileOutputStream(FileDescriptor.out)), true, StandardCharsets.UTF_8));
@@ -46,7 +46,7 @@ public final class StandardOutput extends OutputStream {
     private static CommandFailure failure(IOException e) {
         String reason = String.valueOf(e.getMessage());
         if (reason.toLowerCase(Locale.ROOT).contains("broken pipe")) {
-            return CommandFailure.quiet(ExitCode.OUTPUT_CLOSED, "the reader of standard output has gone");
+            return CommandFailure.quiet(ExitCode.OUTPUT_CLOSED, "the reader of standard output has closed the pipe");
         }
         return new CommandFailure(ExitCode.FAILED, "cannot write to standard output (%s)".formatted(reason), e);
     }

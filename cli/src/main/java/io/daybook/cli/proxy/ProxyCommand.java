@@ -40,10 +40,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook proxy …}: servers through which programs in any language use streams. */
+/** {@code daybook proxy …}: runs and administers proxies. */
 @Command(
         name = "proxy",
-        description = "Proxies: HTTP servers in front of streams.",
+        description = "Runs and administers proxies, which serve streams over HTTP and gRPC.",
         subcommands = {
             ProxyCommand.Start.class,
             ProxyCommand.ListAll.class,
@@ -55,7 +55,7 @@ public final class ProxyCommand extends CommandGroup {
 
     @Command(
             name = "start",
-            description = "Runs a proxy until it is interrupted; the first line of output says that it can be used.",
+            description = "Runs a proxy until it is interrupted. It prints a 'ready' line as soon as it accepts requests.",
             footer = {"", "Example: daybook proxy start --port 3180 --set proxy.idle-release=1min"})
     static final class Start implements Callable<Integer> {
         @Mixin
@@ -73,7 +73,7 @@ public final class ProxyCommand extends CommandGroup {
         @Option(
                 names = "--port",
                 paramLabel = "PORT",
-                description = "port to listen on, 0 for any free one (default 3180)")
+                description = "port to listen on, or 0 for any free port (default: 3180)")
         private @Nullable Integer port;
 
         @Override
@@ -87,7 +87,8 @@ public final class ProxyCommand extends CommandGroup {
             ProxyConfig settings = ProxyConfig.from(tree.section("proxy"));
             ClientConfig client = ClientConfig.from(tree.section("client"));
             WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
-            // The bookie's settings may be in the same file. The default of memory is meant for a bookie only.
+            // The file may also hold a bookie's settings. The proxy uses 'memory' only if it is set explicitly, because
+            // its default is meant for a bookie.
             DataSize memory = BookieConfig.from(tree).memory();
             if (tree.settings().stream()
                     .anyMatch(each ->
@@ -123,10 +124,10 @@ public final class ProxyCommand extends CommandGroup {
         }
     }
 
-    /** One proxy, as a command reaches it. */
+    /** A connection to one proxy, for administrative calls. */
     private record Asked(ProxyLinks links, ProxyCalls proxies, String url) implements AutoCloseable {
 
-        /** A usage error if {@code address} is none. */
+        /** Connects to {@code address}. Fails with a usage error if it is not of the form host:port. */
         static Asked at(String address, ClientOptions client) {
             if (!HostPort.isInUrl(address)) {
                 throw new CommandFailure(ExitCode.USAGE, "'%s' is not of the form host:port".formatted(address));
@@ -158,7 +159,7 @@ public final class ProxyCommand extends CommandGroup {
     @Command(
             name = "list",
             description =
-                    "Prints the proxies of the cluster, how many streams each has, and what was appended to them in the last minute.",
+                    "Lists the proxies of the cluster. It shows how many streams each one owns, and its append rate over the last minute.",
             footer = {"", "Example: daybook proxy list --proxy 10.0.0.7:3180"})
     static final class ListAll extends ConnectedCommand {
         @Mixin
@@ -167,7 +168,7 @@ public final class ProxyCommand extends CommandGroup {
         @Option(
                 names = "--proxy",
                 paramLabel = "HOST:PORT",
-                description = "ask this proxy about the others, instead of the cluster itself")
+                description = "get the list from this proxy instead of from the metadata store")
         private @Nullable String proxy;
 
         @Override
@@ -195,7 +196,8 @@ public final class ProxyCommand extends CommandGroup {
                 for (String each : proxies) {
                     try (Asked asked = Asked.at(each.replaceFirst("^https?://", ""), client)) {
                         return list(asked);
-                    } catch (CompletionException silent) { // it may have ended just now
+                    } catch (CompletionException silent) {
+                        // The proxy may have just stopped, so try the next one.
                         if (each.equals(proxies.get(proxies.size() - 1))) {
                             throw silent;
                         }
@@ -214,10 +216,10 @@ public final class ProxyCommand extends CommandGroup {
 
     @Command(
             name = "streams",
-            description = "Prints the streams that a proxy has now.",
+            description = "Lists the streams that a proxy currently owns.",
             footer = {"", "Example: daybook proxy streams 10.0.0.7:3180"})
     static final class Streams implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "HOST:PORT", description = "the proxy")
+        @Parameters(index = "0", paramLabel = "HOST:PORT", description = "address of the proxy")
         private String proxy = "";
 
         @Mixin
@@ -240,13 +242,13 @@ public final class ProxyCommand extends CommandGroup {
     @Command(
             name = "drain",
             description =
-                    "Has a proxy hand its streams to the others and take no more, as before it is stopped for long.",
+                    "Makes a proxy hand its streams over to the other proxies and accept no new ones. Use it before you stop the proxy for a long time.",
             footer = {"", "Example: daybook proxy drain 10.0.0.7:3180"})
     static final class Drain implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "HOST:PORT", description = "the proxy")
+        @Parameters(index = "0", paramLabel = "HOST:PORT", description = "address of the proxy")
         private String proxy = "";
 
-        @Option(names = "--end", description = "have it take streams again")
+        @Option(names = "--end", description = "let the proxy accept streams again")
         private boolean end;
 
         @Mixin
@@ -266,13 +268,13 @@ public final class ProxyCommand extends CommandGroup {
 
     @Command(
             name = "move",
-            description = "Has a proxy take a stream, also from the proxy that has it.",
+            description = "Moves a stream to a proxy, even if another proxy owns it.",
             footer = {"", "Example: daybook proxy move orders 10.0.0.8:3180"})
     static final class Move implements Callable<Integer> {
         @Parameters(index = "0", paramLabel = "NAME", description = "the stream's name")
         private String stream = "";
 
-        @Parameters(index = "1", paramLabel = "HOST:PORT", description = "the proxy that is to have it")
+        @Parameters(index = "1", paramLabel = "HOST:PORT", description = "address of the proxy that becomes the owner")
         private String proxy = "";
 
         @Mixin

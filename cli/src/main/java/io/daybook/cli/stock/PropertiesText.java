@@ -4,22 +4,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 
-/** The text of a Java properties file, read as {@link Properties} does, which tells neither the lines of settings nor what comes twice. */
+/**
+ * Parses a Java properties file with the same syntax as {@link Properties}, but also reports line numbers and duplicate
+ * keys.
+ */
 final class PropertiesText {
     private static final String BLANKS = " \t\f";
 
     private PropertiesText() {}
 
     /**
-     * One setting.
+     * One property.
      *
-     * @param value without blanks around it
-     * @param line where it begins, from 1
-     * @param readable false if an escape in it is malformed; then key and value are as they were written
+     * @param value the value, without surrounding white space
+     * @param line the line on which the property begins, starting at 1
+     * @param readable false if it contains a malformed escape; key and value are then not unescaped
      */
     record Entry(String key, String value, int line, boolean readable) {}
 
-    /** All settings in their order. */
+    /** Returns all properties in the order of the file. */
     static List<Entry> read(String text) {
         List<Entry> entries = new ArrayList<>();
         List<String> lines = text.lines().toList();
@@ -53,7 +56,9 @@ final class PropertiesText {
         return at;
     }
 
-    /** An odd number of backslashes at the end continues a line; an even one is made of escaped ones. */
+    /**
+     * Returns whether a line continues on the next one, which is the case if it ends with an odd number of backslashes.
+     */
     private static boolean goesOn(String line) {
         int at = line.length();
         while (at > 0 && line.charAt(at - 1) == '\\') {
@@ -62,7 +67,10 @@ final class PropertiesText {
         return (line.length() - at) % 2 == 1;
     }
 
-    /** The key ends at the first blank, {@code =} or colon that is not escaped; blanks and one such sign separate it from the value. */
+    /**
+     * Parses a logical line. The key ends at the first unescaped blank, {@code =} or colon. Blanks and at most one
+     * {@code =} or colon separate it from the value.
+     */
     private static Entry entry(String line, int number) {
         int end = 0;
         while (end < line.length() && BLANKS.indexOf(line.charAt(end)) < 0 && !isSign(line, end)) {

@@ -8,12 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a bookie listens and what it is called, as BookKeeper decides it: on all addresses of the machine unless an interface is named, and known by the
- * address of that interface or of the machine's name.
+ * The bind and advertised addresses of a bookie, chosen by BookKeeper's rules. The bookie listens on all addresses
+ * unless an interface is configured. By default it advertises the address of that interface, or the address of the
+ * machine's host name.
  *
- * @param bind address to listen on
- * @param advertised host that clients are told
- * @param note what the operator should know; null if nothing
+ * @param bind the address to listen on
+ * @param advertised the host that clients connect to
+ * @param note a warning for the operator, or null
  */
 record StockAddress(
         String bind, String advertised, @Nullable String note) {
@@ -21,14 +22,21 @@ record StockAddress(
     private static final String LOOPBACK = "127.0.0.1";
 
     /**
-     * What the file says.
+     * The address settings of a BookKeeper configuration file.
      *
-     * @param advertised {@code advertisedAddress}, empty if unset
-     * @param networkInterface {@code listeningInterface}, empty if unset
+     * @param advertised {@code advertisedAddress}, or empty if it is not set
+     * @param networkInterface {@code listeningInterface}, or empty if it is not set
+     * @param byName {@code useHostNameAsBookieID}
+     * @param shortName {@code useShortHostName}
+     * @param loopback {@code allowLoopback}
      */
     record Wanted(String advertised, String networkInterface, boolean byName, boolean shortName, boolean loopback) {}
 
-    /** Fails with IllegalArgumentException when the file names what this machine does not have. */
+    /**
+     * Chooses the addresses.
+     *
+     * @throws IllegalArgumentException if the network interface or this machine's host name has no address
+     */
     static StockAddress choose(Wanted wanted) {
         InetAddress own = wanted.networkInterface().isEmpty() ? null : addressOf(wanted.networkInterface());
         if (!wanted.advertised().isEmpty()) {
@@ -50,7 +58,7 @@ record StockAddress(
                     LOOPBACK,
                     wanted.loopback() || own != null
                             ? null
-                            : "the name of this machine stands for a loopback address, so only programs on this machine can reach the bookie; set advertisedAddress or listeningInterface to serve others");
+                            : "the host name of this machine resolves to a loopback address, so only local clients can reach the bookie; set advertisedAddress or listeningInterface to serve remote clients");
         }
         return new StockAddress(own == null ? ANY : own.getHostAddress(), address.getHostAddress(), null);
     }
@@ -69,7 +77,7 @@ record StockAddress(
                     .findFirst()
                     .or(() -> all.stream().findFirst())
                     .orElseThrow(() -> new IllegalArgumentException(
-                            "names '%s', which is no network interface of this machine with an address; it has %s"
+                            "is '%s', but this machine has no such network interface with an address; it has %s"
                                     .formatted(name, names())));
         } catch (IOException unusable) {
             throw new IllegalArgumentException(
@@ -97,7 +105,7 @@ record StockAddress(
             return InetAddress.getLocalHost();
         } catch (IOException unknown) {
             throw new IllegalArgumentException(
-                    "is needed: the name of this machine has no address (%s); set advertisedAddress or listeningInterface"
+                    "is required, because the host name of this machine cannot be resolved (%s); set advertisedAddress or listeningInterface"
                             .formatted(unknown.getMessage()),
                     unknown);
         }

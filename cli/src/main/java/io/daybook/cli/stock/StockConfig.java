@@ -22,18 +22,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A configuration file of BookKeeper in terms of ours: the settings it stands for, and a note for everything else that it sets.
+ * Translates a BookKeeper configuration file into Daybook settings, with a note for each key that has no equivalent.
  *
- * <p>Where a key is given twice, the first counts, and lists of directories are joined, as in BookKeeper. Numbers that are out of our bounds are taken as the
- * nearest possible. Keys that ask for protection which there is not here are problems: they must not lose their effect in silence.
+ * <p>As in BookKeeper, the first occurrence of a duplicate key applies, and lists of directories are concatenated.
+ * Numbers outside Daybook's range are clamped to it. A key that enables an unsupported security feature is an error, so
+ * that the protection is not lost silently.
  */
 public final class StockConfig {
     private static final Set<String> OURS = Set.of("memory", "bookie", "metadata", "client", "proxy");
     private static final Pattern REFERENCE = Pattern.compile("\\$\\{([^}$]*)}");
     private static final DataSize MEMORY = DataSize.mebibytes(256);
-    private static final int REMARKS_MAX = 500; // of each kind; BookKeeper has fewer keys
+    // The maximum number of notes, and of problems. BookKeeper has fewer keys than this.
+    private static final int REMARKS_MAX = 500;
 
-    /** Keys whose value only needs a unit: our key, then the unit. */
+    /** Keys that translate directly. Each maps to the Daybook key and the unit of its value. */
     private static final Map<String, List<String>> PLAIN = Map.ofEntries(
             Map.entry("bookiePort", List.of("bookie.port", "")),
             Map.entry("bookieId", List.of("bookie.id", "")),
@@ -58,7 +60,7 @@ public final class StockConfig {
             Map.entry("maxNumEnsembleChanges", List.of("client.ensemble-changes-max", "")),
             Map.entry("minNumRacksPerWriteQuorum", List.of("client.placement.domains-min", "")));
 
-    /** Keys that are looked at together with others. */
+    /** Keys whose translation depends on other keys. */
     private static final Set<String> TOGETHER = Set.of(
             "metadataServiceUri",
             "advertisedAddress",
@@ -74,11 +76,11 @@ public final class StockConfig {
             "ensemblePlacementPolicy",
             "enforceMinNumRacksPerWriteQuorum");
 
-    /** Keys that say where the ledgers are if {@code metadataServiceUri} does not. */
+    /** Legacy keys that locate the metadata if {@code metadataServiceUri} is not set. */
     private static final Set<String> OLD_METADATA =
             Set.of("zkServers", "zkLedgersRootPath", "ledgerManagerFactoryClass", "ledgerManagerType");
 
-    /** Keys that say which certificates a bookie has; those with a counterpart, and those that say of what form the files are. */
+    /** The keys of a bookie's TLS files, with their Daybook equivalents. */
     private static final Map<String, String> CERTIFICATES = Map.of(
             "tlsKeyStore", "bookie.tls.key",
             "tlsCertificatePath", "bookie.tls.certificate",
@@ -88,7 +90,7 @@ public final class StockConfig {
 
     private static final String TLS = "tlsProviderFactoryClass";
 
-    /** Keys that ask for protection, with what they ask for. */
+    /** Keys that enable a security feature, with the name of that feature. */
     private static final Map<String, String> PROTECTION = Map.of(
             TLS,
             "TLS",
@@ -103,20 +105,24 @@ public final class StockConfig {
     private final Map<String, ConfigSetting> known = new HashMap<>();
     private final Map<String, Setting> settings = new LinkedHashMap<>();
     private final List<Remark> notes = new ArrayList<>();
-    private final Map<String, List<Entry>> idle = new LinkedHashMap<>(); // keys without a counterpart, by the reason
+    // The keys that have no effect, grouped by the reason.
+    private final Map<String, List<Entry>> idle = new LinkedHashMap<>();
     private final Set<Remark> problems = new LinkedHashSet<>();
 
-    /** A setting of ours, and the line that it comes from. */
+    /** A Daybook setting, with the line of the file that it was translated from. */
     public record Setting(String path, List<String> values, int line) {}
 
-    /** A sentence about a key, or about several with commas between them, and the line where the first stands. */
+    /** A message about a key, or about a comma-separated list of keys, with the line of the first one. */
     public record Remark(String key, String sentence, int line) {}
 
     private StockConfig(List<ConfigSetting> known) {
         known.forEach(setting -> this.known.put(setting.path(), setting));
     }
 
-    /** Whether {@code text} is such a file: by the keys that stand in it, whatever its name and whether they are followed by {@code =} or a colon. */
+    /**
+     * Returns whether {@code text} is a BookKeeper configuration file. Only the keys decide this, because a properties
+     * file may separate keys and values with a colon, as YAML does.
+     */
     public static boolean recognises(String text) {
         List<Entry> entries = PropertiesText.read(text);
         return entries.stream().anyMatch(entry -> isStock(entry.key()))
@@ -131,10 +137,10 @@ public final class StockConfig {
     }
 
     /**
-     * What {@code text} says.
+     * Translates {@code text}.
      *
-     * @param known all settings there are, for their bounds
-     * @param bindIsGiven whether the address to listen on is set elsewhere; then the one that clients are told follows it unless the file names one
+     * @param known all Daybook settings, which provide the valid ranges
+     * @param bindIsGiven whether the bind address is set outside the file; the advertised address then defaults to it
      */
     public static StockConfig of(String text, List<ConfigSetting> known, boolean bindIsGiven) {
         StockConfig config = new StockConfig(known);
@@ -156,7 +162,10 @@ public final class StockConfig {
         return List.copyOf(settings.values());
     }
 
-    /** What has no effect, or another than expected; in the order of the file. Keys with the same reason share a note, at the first of them. */
+    /**
+     * Returns the notes about keys that have no effect or a different effect, in the order of the file. Keys that are
+     * ignored for the same reason share one note.
+     */
     public List<Remark> notes() {
         Stream<Remark> without = idle.entrySet().stream().map(each -> {
             List<Entry> entries = each.getValue();
@@ -176,17 +185,18 @@ public final class StockConfig {
         return List.copyOf(problems);
     }
 
-    // ---- one key after the other
+    // ---- independent keys
 
     private void collect(List<Entry> entries) {
         for (Entry entry : entries) {
             if (!entry.readable()) {
                 problem(entry, "has a malformed \\u escape; write the character itself, or \\\\ for a backslash");
             } else if (!entry.key().isEmpty()
-                    && !entry.value().isEmpty()) { // BookKeeper's files name keys that are not set
+                    && !entry.value().isEmpty()) {
+                        // Empty values are skipped, because BookKeeper's files list keys without setting them.
                 Entry before = first.putIfAbsent(entry.key(), entry);
                 if (before != null && !before.value().equals(entry.value()) && !isList(entry.key())) {
-                    note(entry, "is given twice; line %d counts".formatted(before.line()));
+                    note(entry, "is given twice; the value on line %d applies".formatted(before.line()));
                 }
             }
         }
@@ -197,7 +207,10 @@ public final class StockConfig {
         return key.equals("journalDirectories") || key.equals("ledgerDirectories");
     }
 
-    /** {@code value} with what <code>${…}</code> refers to: another key, a variable of the environment or a property of the system. */
+    /**
+     * Expands the <code>${…}</code> references in {@code value} to other keys, environment variables and system
+     * properties.
+     */
     private String filledIn(Entry entry, String value) {
         return REFERENCE.matcher(value).replaceAll(found -> {
             String name = found.group(1);
@@ -220,17 +233,18 @@ public final class StockConfig {
         String protection = PROTECTION.get(key);
         String reason = StockKeys.reason(key);
         if (asksForTls() && (key.equals(TLS) || CERTIFICATES.containsKey(key) || CERTIFICATE_FORMS.contains(key))) {
-            return; // looked at together
+            // These keys are translated together in tls().
+            return;
         }
         if (counterpart != null) {
             put(entry, counterpart.get(0), entry.value(), counterpart.get(1));
         } else if (protection != null) {
             if (Set.of("false", "null").contains(entry.value().toLowerCase(Locale.ROOT))) {
-                note(entry, "has no effect: there is no %s here".formatted(protection));
+                note(entry, "has no effect: Daybook does not configure %s with this key".formatted(protection));
             } else {
                 problem(
                         entry,
-                        "asks for %s, which this version does not have; keep strangers out by the network, and remove the line to start without"
+                        "enables %s in a form that Daybook does not support; restrict access by other means, and remove the line to start without it"
                                 .formatted(protection));
             }
         } else if (reason != null) {
@@ -238,11 +252,11 @@ public final class StockConfig {
                 idle.computeIfAbsent(reason, first -> new ArrayList<>()).add(entry);
             }
         } else if (!TOGETHER.contains(key)) {
-            note(entry, "has no effect: no such key is known; check how it is written");
+            note(entry, "has no effect: the key is unknown; check its spelling");
         }
     }
 
-    /** Gives {@code path} a value with its unit, in our bounds. */
+    /** Sets {@code path} to {@code number} with its unit, clamped to the setting's range. */
     private void put(Entry entry, String path, String number, String unit) {
         ConfigSetting setting = known.get(path);
         String kind = setting == null ? "" : setting.kind();
@@ -256,7 +270,7 @@ public final class StockConfig {
         try {
             boolean negative = !unit.isEmpty() && number.startsWith("-");
             if (negative || (number.equals("0") && !unit.isEmpty())) {
-                note(entry, "has no effect: %s switches nothing off here".formatted(number));
+                note(entry, "has no effect: in Daybook, %s does not disable the feature".formatted(number));
                 return;
             }
             value = kind.equals("size")
@@ -271,11 +285,12 @@ public final class StockConfig {
         }
         settings.put(path, new Setting(path, List.of(value), entry.line()));
         if (path.startsWith("client.")) {
-            note(entry, "is for clients, as %s; a bookie does not use it".formatted(path));
+            note(entry, "is the client setting %s; a bookie does not use it".formatted(path));
         }
     }
 
-    @SuppressWarnings("unchecked") // a setting's bounds are of its own kind
+    // A setting's bounds have the same type as its value.
+    @SuppressWarnings("unchecked")
     private String bounded(
             Entry entry, String value, ConfigSetting setting, Function<String, ? extends Comparable<?>> parse) {
         Comparable<Object> given = (Comparable<Object>) parse.apply(value);
@@ -283,12 +298,12 @@ public final class StockConfig {
                 ? setting.min()
                 : setting.max() != null && given.compareTo(parse.apply(setting.max())) > 0 ? setting.max() : value;
         if (!nearest.equals(value)) {
-            note(entry, "is taken as %s, the nearest that %s can be".formatted(nearest, setting.path()));
+            note(entry, "is changed to %s, the nearest value that %s allows".formatted(nearest, setting.path()));
         }
         return nearest;
     }
 
-    // ---- keys that belong together
+    // ---- keys that depend on each other
 
     private void metadata() {
         Entry uri = first.get("metadataServiceUri");
@@ -312,7 +327,10 @@ public final class StockConfig {
         return value(TLS, "").endsWith(".TLSContextFactory");
     }
 
-    /** As BookKeeper has it: a connection begins in clear, and changes to TLS when the client asks for it. */
+    /**
+     * Translates the TLS settings. As in BookKeeper, a connection starts in plaintext and the client upgrades it to
+     * TLS.
+     */
     private void tls() {
         if (!asksForTls()) {
             return;
@@ -323,7 +341,7 @@ public final class StockConfig {
         if (!pem || !first.keySet().containsAll(CERTIFICATES.keySet())) {
             problem(
                     asked,
-                    "asks for TLS, which takes files in PEM here; convert them, and set tlsKeyStoreType and tlsTrustStoreType to PEM, and tlsKeyStore, tlsCertificatePath and tlsTrustStore to the files");
+                    "enables TLS, for which Daybook needs PEM files; convert the files, set tlsKeyStoreType and tlsTrustStoreType to PEM, and set tlsKeyStore, tlsCertificatePath and tlsTrustStore to their paths");
             return;
         }
         set("bookie.tls.mode", asked, List.of("compatible"));
@@ -337,7 +355,8 @@ public final class StockConfig {
         String advertised = value("advertisedAddress", "");
         Entry source = first.getOrDefault(
                 "advertisedAddress", first.getOrDefault("listeningInterface", first.getOrDefault("bookiePort", START)));
-        set("bookie.unsafe-plaintext", source, List.of("true")); // BookKeeper serves whoever reaches it
+        // By default, BookKeeper accepts any client in plaintext.
+        set("bookie.unsafe-plaintext", source, List.of("true"));
         if (bindIsGiven) {
             if (!advertised.isEmpty()) {
                 set("bookie.advertised", source, List.of(advertised));
@@ -383,7 +402,9 @@ public final class StockConfig {
                 .toList();
     }
 
-    /** Caches lie within the memory of a bookie: it grows by what they take beyond their defaults. */
+    /**
+     * Raises {@code memory}, which includes the caches, by the amount by which the caches exceed their default sizes.
+     */
     private void memory() {
         long more = 0;
         int line = 0;
@@ -434,7 +455,7 @@ public final class StockConfig {
         }
     }
 
-    // ---- small parts
+    // ---- helpers
 
     private boolean has(String key) {
         return first.containsKey(key);

@@ -4,54 +4,54 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of BookKeeper that have no counterpart here, each with the reason why it does not matter or with what to do instead. */
+/** The BookKeeper configuration keys that have no equivalent in Daybook, each with the reason or the alternative. */
 final class StockKeys {
 
-    /** A reason on a line of its own, and below it, indented, the keys it is for. */
+    /** Each unindented line is a reason. The indented lines below it list the keys that it applies to. */
     private static final String TABLE = """
-            threads follow the number of processors, and bookie.loops
+            thread counts depend on the number of processors and on bookie.loops
               serverNumIOThreads numAddWorkerThreads numReadWorkerThreads numLongPollWorkerThreads
               numHighPriorityWorkerThreads numJournalCallbackThreads numWorkerThreads numIOThreads
-            requests under way are bounded in bytes, by memory
+            requests in flight are limited in bytes, by the setting 'memory'
               maxPendingReadRequestsPerThread maxPendingAddRequestsPerThread maxAddsInProgressLimit
               maxReadsInProgressLimit journalQueueSize readWorkerThreadsThrottlingEnabled throttle
               waitTimeoutOnResponseBackpressureMs closeChannelOnResponseTimeout waitTimeoutOnBackpressureMs
-            bookie.frame-size-max bounds it
+            bookie.frame-size-max sets this limit
               maxBatchReadSize
-            threads sleep while there is nothing to do
+            idle threads always sleep
               enableBusyWait
-            timers and buffers need no settings
+            timers and buffers are not configurable
               requestTimerTickDurationMs requestTimerNumTicks timeoutMonitorIntervalSec serverTcpLinger
               byteBufAllocatorSizeInitial byteBufAllocatorSizeMin byteBufAllocatorSizeMax
               allocatorPoolingPolicy allocatorPoolingConcurrency allocatorOutOfMemoryPolicy
               allocatorLeakDetectionPolicy clientSendBufferSize clientReceiveBufferSize
               clientWriteBufferLowWaterMark clientWriteBufferHighWaterMark bookieDeathWatchInterval
-            it is always on
+            this feature is always enabled
               serverTcpNoDelay serverSockKeepalive clientTcpNoDelay clientSockKeepalive
               readOnlyModeEnabled enableDigestTypeAutodetection allowMultipleDirsUnderSameDiskPartition
               bookieAddressResolverEnabled enableBookieAddressTracking allowEphemeralPorts
               storeSystemTimeAsLedgerCreationTime verifyMetadataOnGC batchReadEnabled
             a bookie always listens on its port
               enableLocalTransport disableServerSocketBind
-            there are no plug-ins
+            Daybook has no plug-ins
               extraServerComponents ignoreExtraServerComponentsStartupFailures
-            whoever may write to the directories can start the bookie
+            any user with write access to the directories can start the bookie
               permittedStartupUsers
-            tries are repeated at a pace of their own
+            the retry backoff and request rate are not configurable
               zkRetryBackoffStartMs zkRetryBackoffMaxMs zkRequestRateLimit
-            it tells where the ledgers are only where metadataServiceUri is not set
+            this locates the metadata only if metadataServiceUri is not set
               zkServers zkLedgersRootPath ledgerManagerFactoryClass ledgerManagerType
-            the layout of the cluster is read under the names that BookKeeper gives it
+            the cluster's layout is read with BookKeeper's unshaded class names
               allowShadedLedgerManagerFactoryClass shadedLedgerManagerFactoryClassPrefix
             every entry is written to the journal and synced before it is acknowledged
               journalWriteData journalSyncData journalPageCacheFlushIntervalMSec
-            a group is what arrives while the one before is synced
+            the journal groups the writes that arrive during the previous sync
               journalAdaptiveGroupWrites journalMaxGroupWaitMSec journalBufferedEntriesThreshold
               journalFlushWhenQueueEmpty
-            the journal has its own format, and files that are used again
+            the journal has its own format and reuses its files
               journalMaxBackups journalPreAllocSizeMB journalWriteBufferSizeKB journalRemoveFromPageCache
               journalAlignmentSize journalFormatVersionToWrite journalChannelProvider
-            there is one kind of storage, whose index lies in the first of the data directories
+            there is only one storage engine, which keeps its index in the first data directory
               ledgerStorageClass sortedLedgerStorageEnabled indexDirectories entryLogPerLedgerEnabled
               numOfMemtableFlushThreads entrylogMapAccessExpiryTimeInSeconds maximumNumberOfActiveEntryLogs
               entryLogPerLedgerCounterLimitsMultFactor entryLogFilePreallocationEnabled flushEntrylogBytes
@@ -63,42 +63,42 @@ final class StockKeys {
               dbStorage_directIOEntryLogger dbStorage_directIOEntryLoggerTotalWriteBufferSizeMB
               dbStorage_directIOEntryLoggerTotalReadBufferSizeMB dbStorage_directIOEntryLoggerReadBufferSizeMB
               dbStorage_directIOEntryLoggerMaxFdCacheTimeSeconds
-            the write caches are a share of memory
+            the write caches are a share of the setting 'memory'
               skipListSizeLimit skipListArenaChunkSize skipListArenaMaxAllocSize
-            bookie.storage.read-ahead says in bytes how much is read ahead
+            bookie.storage.read-ahead sets the read-ahead in bytes
               dbStorage_readAheadCacheBatchSize
-            a bookie keeps the number of directories that it was made with; add another bookie instead
+            a bookie's number of directories is fixed at its first start; add another bookie instead
               allowStorageExpansion
-            the space of deleted ledgers is freed by other rules; bookie.gc.wait says how often
+            garbage collection and compaction work differently; bookie.gc.wait sets their interval
               gcWaitTime gcOverreplicatedLedgerWaitTime isForceGCAllowWhenNoSpace minorCompactionThreshold
               minorCompactionInterval minorCompactionMaxTimeMillis majorCompactionThreshold
               majorCompactionInterval majorCompactionMaxTimeMillis compactionRate compactionRateByEntries
               compactionRateByBytes isThrottleByBytes compactionMaxOutstandingRequests forceAllowCompaction
               useTransactionalCompaction useTargetEntryLogSizeForGc gcEntryLogMetadataCacheEnabled
               gcEntryLogMetadataCachePath gcOverreplicatedLedgerMaxConcurrentRequests
-            a bookie is read-only while less than 512 MiB are free on one of its disks, and finds that out by itself
+            a bookie automatically becomes read-only while one of its disks has less than 512 MiB free
               diskUsageThreshold diskUsageWarnThreshold diskUsageLwmThreshold diskCheckInterval
               minUsableSizeForEntryLogCreation minUsableSizeForIndexFileCreation
               minUsableSizeForHighPriorityWrites readOnlyModeOnAnyDiskFullEnabled persistBookieStatusEnabled
-            all entries are read again within a week
+            all entries are scrubbed once a week
               localScrubInterval
-            it means nothing without tlsProviderFactoryClass or bookieAuthProviderFactoryClass
+            this applies only with tlsProviderFactoryClass or bookieAuthProviderFactoryClass
               tlsProvider tlsClientAuthentication tlsKeyStoreType tlsTrustStoreType tlsKeyStore
               tlsKeyStorePasswordPath tlsTrustStore tlsTrustStorePasswordPath tlsCertificatePath
               tlsEnabledProtocols tlsEnabledCipherSuites tlsCertFilesRefreshDurationSeconds authorizedRoles
               saslJaasBookieSectionName saslJaasClientSectionName saslJaasAuditorSectionName
               saslJaasClientAllowedIds
-            the HTTP server of a bookie is set up by bookie.admin.port and bookie.admin.bind
+            bookie.admin.port and bookie.admin.bind configure a bookie's HTTP server
               httpServerEnabled httpServerPort httpServerHost httpServerClass httpServerTlsEnable
               httpServerKeyStorePath httpServerKeyStorePassword httpServerTrustStorePath
               httpServerTrustStorePassword
-            a bookie always publishes statistics, at /metrics of its bookie.admin.port
+            a bookie always serves its metrics at /metrics on bookie.admin.port
               enableStatistics sanityCheckMetricsEnabled enableTaskExecutionStats statsProviderClass
               prometheusStatsHttpEnable prometheusStatsHttpAddress prometheusStatsHttpPort
               prometheusStatsLatencyRolloverSeconds exposeDefaultJVMMetrics codahaleStatsPrefix
               codahaleStatsOutputFrequencySeconds codahaleStatsGraphiteEndpoint codahaleStatsCSVEndpoint
               codahaleStatsSlf4jEndpoint codahaleStatsJmxEndpoint limitStatsLogging
-            bookies replace lost copies by other rules; see the settings of bookie.repair
+            auto-recovery works differently; see the bookie.repair settings
               auditorPeriodicBookieCheckInterval
               auditorPeriodicCheckInterval auditorPeriodicPlacementPolicyCheckInterval
               auditorReplicasCheckInterval auditorLedgerVerificationPercentage
@@ -106,7 +106,7 @@ final class StockKeys {
               openLedgerRereplicationGracePeriod lockReleaseOfFailedLedgerGracePeriod rwRereplicateBackoffMs
               storeSystemTimeAsLedgerUnderreplicatedMarkTime auditorMaxNumberOfConcurrentOpenLedgerOperations
               auditorAcquireConcurrentOpenLedgerOperationsTimeOutMSec
-            it is for clients of BookKeeper, which read their own file
+            this is a setting of BookKeeper's client, which reads its own file
               numChannelsPerBookie clientConnectTimeoutMillis addEntryQuorumTimeoutSec
               firstSpeculativeReadTimeout maxSpeculativeReadTimeout speculativeReadTimeoutBackoffMultiplier
               firstSpeculativeReadLACTimeout maxSpeculativeReadLACTimeout reorderReadSequenceEnabled
@@ -125,10 +125,10 @@ final class StockKeys {
 
     private StockKeys() {}
 
-    /** Why {@code key} has no effect, as a clause; null if it is no such key. */
+    /** Returns why {@code key} has no effect, as a clause, or null if the key is not listed. */
     static @Nullable String reason(String key) {
         boolean ofTables = key.startsWith("storageserver.") || key.startsWith("storage.") || key.startsWith("dlog.");
-        return ofTables ? "BookKeeper's table service has no counterpart" : REASONS.get(key);
+        return ofTables ? "Daybook has no equivalent of BookKeeper's table service" : REASONS.get(key);
     }
 
     private static Map<String, String> read() {

@@ -1,8 +1,8 @@
 /**
- * What Apache BookKeeper's own configuration file means to Daybook.
+ * Translates Apache BookKeeper ("stock") configuration files into Daybook settings.
  *
- * <p>{@link io.daybook.cli.stock.StockConfig} turns the text of such a file into settings of ours and notes about the rest; {@code PropertiesText} reads
- * its lines, {@code StockKeys} says why a key has no counterpart, {@code StockAddress} finds the address that BookKeeper would take. Knows no command.
+ * <p>Start at {@link io.daybook.cli.stock.StockConfig}. {@code PropertiesText} parses the file, {@code StockKeys} lists
+ * the keys that have no equivalent, and {@code StockAddress} chooses the addresses that BookKeeper would use.
  */
 @NullMarked
 package io.daybook.cli.stock;

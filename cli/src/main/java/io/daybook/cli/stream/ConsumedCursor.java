@@ -86,7 +86,8 @@ final class ConsumedCursor implements AutoCloseable {
         try {
             cursorClosed.getNow(null);
         } catch (CompletionException lost) {
-            // As a CommandFailure it is final, whereas a reader reconnects after some stream exceptions.
+            // Rethrow as a CommandFailure, which ends the command. After some stream exceptions, the reader would
+            // reconnect instead.
             if (Futures.cause(lost) instanceof DaybookException known) {
                 throw new CommandFailure(FailureCodes.exitCode(known), String.valueOf(known.getMessage()), known);
             }

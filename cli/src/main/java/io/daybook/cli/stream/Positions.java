@@ -10,7 +10,7 @@ import java.util.Locale;
 
 /** Parses and formats the stream positions and durations that options accept. */
 public final class Positions {
-    /** What a position may be. */
+    /** The accepted forms of a position, for help texts and error messages. */
     static final String SYNTAX = "head, tail, an offset, a time such as 2026-12-18T02:37:00Z or -10m, or cursor:NAME";
 
     private Positions() {}
@@ -44,7 +44,7 @@ public final class Positions {
         }
     }
 
-    /** The position as the user may have written it. */
+    /** Describes a position in a message. */
     static String text(StartPosition position) {
         return switch (position.kind()) {
             case TIME -> Instant.ofEpochMilli(position.value()).toString();

@@ -26,13 +26,15 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The formats of records on standard input and output. What {@code read} prints, {@code append} accepts. */
+/**
+ * The formats of records on standard input and output. {@code stream append} accepts what {@code stream read} prints.
+ */
 enum RecordEncoding {
-    /** Each line is the value of a record, its bytes as they are. */
+    /** Each line is the unmodified value of one record. */
     TEXT,
-    /** One record: its value is all there is to read; values are printed with nothing between them. */
+    /** The whole input is the value of one record. On output, values are printed without separators. */
     RAW,
-    /** Each line is an object with {@code value}, and {@code key} and {@code headers} where there are any. */
+    /** Each line is a JSON object with {@code value}, and optionally {@code key} and {@code headers}. */
     JSON,
     /** Each line is the value of a record in base64. */
     BASE64,
@@ -56,10 +58,10 @@ enum RecordEncoding {
     }
 
     /**
-     * Returns the records of an input, which is read through {@code lines} unless the form is raw.
+     * Returns the records of an input, which is read through {@code lines} unless the format is raw.
      *
-     * @param valueBytesMax the largest value that a record may have
-     * @param decorate is applied to every record
+     * @param valueBytesMax the maximum size of a record's value
+     * @param decorate a function that is applied to every record
      */
     Source source(InputStream in, LineReader lines, int valueBytesMax, UnaryOperator<LogRecord> decorate) {
         return new Source() {
@@ -85,7 +87,7 @@ enum RecordEncoding {
         if (all.length > valueBytesMax) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "the input is longer than %d bytes, the most one record may have".formatted(valueBytesMax));
+                    "the input is longer than %d bytes, the maximum size of a record".formatted(valueBytesMax));
         }
         return LogRecord.of(all);
     }
@@ -102,7 +104,7 @@ enum RecordEncoding {
         return this == TEXT ? LogRecord.of(line) : parse(line, lines.lineNumber());
     }
 
-    /** Whether a line has only white space, including no-break spaces, and byte-order marks. */
+    /** Returns whether a line contains only white space (including no-break spaces) and byte-order marks. */
     private static boolean isBlank(byte[] line) {
         if (line.length > 0 && line[0] == '{') {
             return false;
@@ -112,7 +114,7 @@ enum RecordEncoding {
                 .allMatch(c -> Character.isWhitespace(c) || Character.isSpaceChar(c) || c == '\uFEFF');
     }
 
-    /** Longest line that can hold a value of {@code valueBytesMax}. */
+    /** Returns the length of the longest line that is needed for a value of {@code valueBytesMax}. */
     int lineBytesMax(int valueBytesMax) {
         // JSON escapes a byte with up to six characters, and NDJSON repeats the value in base64.
         return this == TEXT ? valueBytesMax : (isJson() ? 8 : 2) * valueBytesMax + (1 << 16);

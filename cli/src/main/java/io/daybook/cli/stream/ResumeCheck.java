@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * records at those offsets are compared with the input, whatever other writers have appended since.
  */
 final class ResumeCheck {
-    /** As many as a stream remembers offsets for. */
+    /** A stream remembers the offsets of this many recent appends per producer. */
     private static final int COMPARED_RECORDS = 8;
 
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
@@ -77,7 +77,10 @@ final class ResumeCheck {
         }
     }
 
-    /** Throws if the stored record differs. Returns why it is not available for a comparison, or null if it is equal. */
+    /**
+     * Compares a skipped record with the stored one, and throws if they differ. Returns null if they are equal, or else
+     * the reason why the stored record is not available.
+     */
     private @Nullable String compare(Skipped skipped) {
         ProducerSequence sequence = new ProducerSequence(ProducerSequence.idOf(producer), 0, skipped.sequence());
         long offset = writer.append(List.of(skipped.record()), AppendOptions.DEFAULT.withProducer(sequence))
@@ -104,7 +107,9 @@ final class ResumeCheck {
         return null;
     }
 
-    /** Whether the record will never be readable by this caller, so that repeating the command would not help. */
+    /**
+     * Returns whether this caller will never be able to read the record, so that repeating the command would not help.
+     */
     private static boolean isPermanent(StreamException refusal) {
         return switch (refusal.code()) {
             case OFFSET_TRUNCATED, DATA_LOSS, DENIED -> true;

@@ -10,32 +10,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How long a stream keeps its records, as far as the command line says. */
+/** The options that change a stream's retention. */
 final class RetentionOptions {
     @Option(
             names = "--retention-age",
             paramLabel = "TIME",
-            description = "delete records that are older, such as 7d; 0 keeps them")
+            description = "delete records older than this, such as 7d; 0 means no age limit")
     private @Nullable Duration age;
 
     @Option(
             names = "--retention-size",
             paramLabel = "SIZE",
             description =
-                    "keep at least this much of the newest records and delete the rest, such as 10GiB; 0 keeps all")
+                    "keep at least this much of the newest records and delete the rest, such as 10GiB; 0 means no size limit")
     private @Nullable DataSize size;
 
     @Option(
             names = "--retention-unread",
             paramLabel = "BOOL",
-            description = "true keeps records that a cursor has not read, despite the limits")
+            description = "if true, retention does not delete records that a cursor has not consumed yet")
     private @Nullable Boolean unread;
 
     boolean isEmpty() {
         return age == null && size == null && unread == null;
     }
 
-    /** {@code config} with what was asked for. */
+    /** Returns {@code config} with the given options applied. */
     StreamConfig over(StreamConfig config) {
         Retention old = config.retention();
         return config.withRetention(new Retention(
@@ -56,6 +56,6 @@ final class RetentionOptions {
         if (limits.isEmpty()) {
             return "until truncated";
         }
-        return String.join(" or ", limits) + (retention.unread() ? ", but what is unread" : "");
+        return String.join(" or ", limits) + (retention.unread() ? ", except unread records" : "");
     }
 }

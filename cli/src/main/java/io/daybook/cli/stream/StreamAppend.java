@@ -29,12 +29,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream append}: standard input to records. */
+/** {@code daybook stream append}: appends standard input to a stream. */
 @Command(
         name = "append",
         description = {
-            "Appends each line of standard input as one record, with its bytes unchanged, and prints the count on standard error.",
-            "On a failure, SIGTERM or Ctrl-C, it releases the stream and says how many records it stored and where to resume."
+            "Appends each line of standard input to a stream as one record. The bytes are not modified. The number of records is printed on standard error.",
+            "On a failure, SIGTERM or Ctrl-C, it releases the stream and reports how many records it stored and where to resume."
         },
         footer = {
             "",
@@ -50,7 +50,7 @@ final class StreamAppend extends StreamCommand.OnStream {
     @Option(
             names = "--create",
             description =
-                    "create the stream if there is none; exits 4 if it exists with other settings than those given")
+                    "create the stream if it does not exist; exits with 4 if it exists with settings other than those given")
     private boolean create;
 
     @Option(
@@ -61,10 +61,10 @@ final class StreamAppend extends StreamCommand.OnStream {
 
     @Option(
             names = "--format",
-            paramLabel = "FORM",
+            paramLabel = "FORMAT",
             defaultValue = "text",
             description =
-                    "text (default): one record per line; ndjson (as in the HTTP API), json, base64: one record per line, as 'read' prints them (ndjson and json skip blank lines); raw: the whole input is one record")
+                    "input format: 'text' has one value per line; 'ndjson' (as in the HTTP API), 'json' and 'base64' have one record per line, as 'stream read' prints them; 'raw' makes the whole input one record. The JSON formats skip blank lines (default: text)")
     private RecordEncoding form = RecordEncoding.TEXT;
 
     @Option(names = "--key", paramLabel = "KEY", description = "the key of every record")
@@ -82,7 +82,7 @@ final class StreamAppend extends StreamCommand.OnStream {
             names = "--producer",
             paramLabel = "NAME",
             description =
-                    "a name for this input; a later run with the same name skips the stored records, and exits 4 if its input contradicts the last of them")
+                    "a name for this input, which makes the import idempotent: a later run with the same name skips the stored records, and exits with 4 if its input differs from the last of them")
     private @Nullable String producer;
 
     @Override
@@ -127,7 +127,8 @@ final class StreamAppend extends StreamCommand.OnStream {
                 writer.close().join();
             } catch (IOException | RuntimeException failure) {
                 job.awaitOutcomes();
-                // A failure of the close would only repeat or hide the first failure, but it can reveal a loss.
+                // A failure of close() would only repeat or hide the first failure, but it can reveal that records were
+                // lost.
                 writer.close()
                         .exceptionally(alsoFailed -> {
                             job.noteLoss(alsoFailed);
@@ -184,7 +185,7 @@ final class StreamAppend extends StreamCommand.OnStream {
         }
     }
 
-    /** Says what a failed run has stored, and how to resume it if it had started to append. */
+    /** Describes what a failed run has stored and, if it had started to append, how to resume it. */
     private String summary(ImportJob job, boolean started) {
         String stored = job.describeStored("records", "stream " + name());
         if (!started || form == RecordEncoding.RAW) {
@@ -216,7 +217,7 @@ final class StreamAppend extends StreamCommand.OnStream {
         } else {
             System.err.printf("appended %,d records to %s; its tail is %d%n", appended, name(), tail);
             if (known > 0) {
-                System.err.printf("%,d were there already%n", known);
+                System.err.printf("%,d were already stored%n", known);
             }
         }
     }

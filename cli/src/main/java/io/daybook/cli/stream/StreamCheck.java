@@ -35,11 +35,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook stream check}: whether a stream is what its record says. */
+/** {@code daybook stream check}: checks that a stream's metadata is consistent with its ledgers. */
 @Command(
         name = "check",
         description =
-                "Compares a stream's record with its ledgers, and reads what the next writer needs; exits with 7 if something is wrong.",
+                "Checks a stream's metadata against its ledgers. It also reads the data that the next writer needs to open the stream. Exits with 7 if it finds a problem.",
         footer = {"", "Example: daybook stream check numbers --records"})
 final class StreamCheck extends ConnectedCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -52,7 +52,7 @@ final class StreamCheck extends ConnectedCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "the stream's name")
     private String name = "";
 
-    @Option(names = "--records", description = "read every record, too")
+    @Option(names = "--records", description = "also read every record")
     private boolean records;
 
     @Override
@@ -122,7 +122,7 @@ final class StreamCheck extends ConnectedCommand {
                 .join();
     }
 
-    /** Reads all records up to the first that is damaged or lost; says how many. */
+    /** Reads the records up to the first damaged or lost one, and returns their number. */
     private long read(LogStream stream, StreamInfo info, List<String> problems) {
         long next = info.head();
         try (StreamReader reader = stream.openReader(StartPosition.head()).join()) {

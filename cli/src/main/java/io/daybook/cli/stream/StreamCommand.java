@@ -33,10 +33,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook stream …}: named streams, one record per line of text. */
+/** {@code daybook stream …}: creates, reads, writes and manages streams. */
 @Command(
         name = "stream",
-        description = "Streams: named, ordered sequences of records.",
+        description = "Creates, reads, writes and manages streams, which are named, ordered sequences of records.",
         subcommands = {
             StreamCommand.Create.class,
             StreamCommand.ListAll.class,
@@ -55,7 +55,7 @@ import picocli.CommandLine.Parameters;
             StreamCommand.Delete.class
         })
 public final class StreamCommand extends CommandGroup {
-    /** What every stream command takes. */
+    /** Base class of the {@code stream} commands, which connect either directly to the cluster or through a proxy. */
     abstract static class Base extends ConnectedCommand {
         @Mixin
         private final NamespaceOptions namespace = new NamespaceOptions();
@@ -65,7 +65,7 @@ public final class StreamCommand extends CommandGroup {
                 paramLabel = "HOST:PORT",
                 converter = ProxyAddressConverter.class,
                 description =
-                        "go through this proxy, or one of several with commas between them, instead of to the cluster itself")
+                        "connect through a proxy instead of directly to the cluster; accepts a comma-separated list")
         private @Nullable String proxy;
 
         @Override
@@ -106,7 +106,7 @@ public final class StreamCommand extends CommandGroup {
         abstract int run(Namespace namespace) throws Exception;
     }
 
-    /** Commands about one stream. */
+    /** Base class of the commands that operate on one stream. */
     abstract static class OnStream extends Base {
         @Parameters(index = "0", paramLabel = "NAME", description = "the stream's name")
         private String name = "";
@@ -115,30 +115,33 @@ public final class StreamCommand extends CommandGroup {
             return name;
         }
 
-        /** Resolves the name. A command does this once, so that it acts on the stream that it has looked at. */
+        /**
+         * Resolves the stream's name. A command does this only once, so that all its steps apply to the same stream
+         * even if the name is reused.
+         */
         LogStream open(Namespace namespace) {
             return namespace.open(name).join();
         }
     }
 
-    /** How a stream is made, as far as the command line says. */
+    /** The options that configure a new stream. */
     static final class CreateOptions {
         @Option(
                 names = "--replication",
                 paramLabel = "E/Qw/Qa",
-                description = "bookies, copies, acknowledgements (default as 'stream defaults' prints)")
+                description = "ensemble size, write quorum and ack quorum (default: see 'stream defaults')")
         private @Nullable Replication replication;
 
         @Option(
                 names = "--segment-size",
                 paramLabel = "SIZE",
-                description = "a segment of this size is followed by a new one (default likewise)")
+                description = "start a new segment when the current one reaches this size (default: see 'stream defaults')")
         private @Nullable DataSize segmentSize;
 
         @Mixin
         private final RetentionOptions retention = new RetentionOptions();
 
-        /** {@code defaults} with what was asked for; a usage error if that cannot be. */
+        /** Returns {@code defaults} with the given options applied. An invalid value is a usage error. */
         StreamConfig over(StreamConfig defaults) {
             return CommandFailure.checkUsage(() -> {
                 StreamConfig config = retention.over(defaults);
@@ -160,7 +163,7 @@ public final class StreamCommand extends CommandGroup {
             if (!over(config).equals(config)) {
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
-                        "stream %s exists with other settings (replication %s, segment size %s, retention %s); leave out the options that differ, or change the stream with 'daybook stream configure'"
+                        "stream %s exists with other settings (replication %s, segment size %s, retention %s); omit the options that differ, or change the stream with 'daybook stream configure'"
                                 .formatted(
                                         name,
                                         config.replication(),
@@ -169,7 +172,7 @@ public final class StreamCommand extends CommandGroup {
             }
         }
 
-        /** Makes the stream unless there is one of that name. */
+        /** Creates the stream, unless one with that name exists. */
         void createIfMissing(Namespace namespace, String name) {
             try {
                 create(namespace, name);
@@ -183,7 +186,7 @@ public final class StreamCommand extends CommandGroup {
 
     @Command(
             name = "create",
-            description = "Makes an empty stream.",
+            description = "Creates an empty stream.",
             footer = {"", "Example: daybook stream create orders --replication 3/3/2"})
     static final class Create extends OnStream {
         @Mixin
@@ -204,25 +207,25 @@ public final class StreamCommand extends CommandGroup {
 
     @Command(
             name = "list",
-            description = "Prints the names of all streams.",
+            description = "Lists the names of the streams.",
             footer = {"", "Example: daybook stream list --prefix orders/ -o json"})
     static final class ListAll extends Base {
         private static final int PAGE = 10_000;
 
-        @Option(names = "--prefix", paramLabel = "TEXT", description = "only names that start with it")
+        @Option(names = "--prefix", paramLabel = "TEXT", description = "list only names with this prefix")
         private String prefix = "";
 
-        @Option(names = "--after", paramLabel = "NAME", description = "only names that come after this one")
+        @Option(names = "--after", paramLabel = "NAME", description = "list only names that sort after this one")
         private String after = "";
 
-        @Option(names = "--limit", paramLabel = "N", description = "at most so many")
+        @Option(names = "--limit", paramLabel = "N", description = "list at most N names")
         private long limit = Long.MAX_VALUE;
 
         @Override
         protected void check() {
             super.check();
             if (limit < 1) {
-                throw new CommandFailure(ExitCode.USAGE, "--limit %d lists nothing; give 1 or more".formatted(limit));
+                throw new CommandFailure(ExitCode.USAGE, "--limit %d lists nothing; use 1 or more".formatted(limit));
             }
         }
 
@@ -247,7 +250,7 @@ public final class StreamCommand extends CommandGroup {
 
     @Command(
             name = "info",
-            description = "Prints what is known of a stream: owner, offsets, segments.",
+            description = "Prints a stream's offsets, settings, owner and segments.",
             footer = {"", "Example: daybook stream info orders"})
     static final class Info extends OnStream {
         @Override
@@ -302,7 +305,7 @@ public final class StreamCommand extends CommandGroup {
 
     @Command(
             name = "delete",
-            description = "Deletes a stream: its name is free at once, its writer is fenced.",
+            description = "Deletes a stream permanently. Its writer is fenced, and its name can be reused immediately.",
             footer = {"", "Example: daybook stream delete numbers --yes"})
     static final class Delete extends OnStream {
         @Mixin

@@ -12,12 +12,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream config}: how a stream is kept. */
+/** {@code daybook stream config}: shows or changes a stream's settings. */
 @Command(
         name = "config",
         aliases = "configure",
         description =
-                "Changes how a stream is kept, as far as options say so, and prints it. A writer notices when it is opened.",
+                "Changes a stream's retention and segment settings, and prints the result. Without options it only prints. A writer applies the new settings when it is next opened.",
         footer = {"", "Example: daybook stream config numbers --retention-age 7d"})
 final class StreamConfigure extends StreamCommand.OnStream {
     @Mixin
@@ -26,10 +26,10 @@ final class StreamConfigure extends StreamCommand.OnStream {
     @Option(
             names = "--segment-size",
             paramLabel = "SIZE",
-            description = "a segment of this size is followed by a new one")
+            description = "start a new segment when the current one reaches this size")
     private @Nullable DataSize segmentSize;
 
-    @Option(names = "--segment-age", paramLabel = "TIME", description = "so is a segment of this age that has records")
+    @Option(names = "--segment-age", paramLabel = "TIME", description = "start a new segment when the current one has records and reaches this age")
     private @Nullable Duration segmentAge;
 
     @Override

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 /** {@code daybook stream cursor …}: the durable offsets of consumers. */
 @Command(
         name = "cursor",
-        description = "Cursors: named, durable consumer offsets.",
+        description = "Manages cursors, which are named, durable consumer offsets.",
         subcommands = {StreamCursors.ListAll.class, StreamCursors.Set.class, StreamCursors.Delete.class})
 final class StreamCursors extends CommandGroup {
     private static final Duration NOTICE_DELAY = Duration.ofSeconds(5);
@@ -58,7 +58,7 @@ final class StreamCursors extends CommandGroup {
         }
     }
 
-    /** Commands about one cursor. */
+    /** Base class of the commands that operate on one cursor. */
     abstract static class OnCursor extends StreamCommand.OnStream {
         @Parameters(index = "1", paramLabel = "CURSOR", description = "the cursor's name")
         private String cursor = "";
@@ -70,7 +70,7 @@ final class StreamCursors extends CommandGroup {
 
     @Command(
             name = "list",
-            description = "Prints the cursors of a stream, and how far they are behind its tail.",
+            description = "Lists the cursors of a stream, with their lag behind the tail.",
             footer = {"", "Example: daybook stream cursor list numbers"})
     static final class ListAll extends StreamCommand.OnStream {
         @Override
@@ -106,14 +106,14 @@ final class StreamCursors extends CommandGroup {
         @Parameters(index = "2", paramLabel = "OFFSET", description = "the offset of the next record to consume")
         private long offset;
 
-        @Option(names = "--take-over", description = "take the cursor even if a consumer holds it")
+        @Option(names = "--take-over", description = "take over the cursor even if a consumer holds it")
         private boolean takeOver;
 
         @Override
         protected void check() {
             super.check();
             if (offset < 0) {
-                throw new CommandFailure(ExitCode.USAGE, "an offset is 0 or more, not %d".formatted(offset));
+                throw new CommandFailure(ExitCode.USAGE, "an offset must be 0 or more, not %d".formatted(offset));
             }
         }
 
@@ -138,7 +138,7 @@ final class StreamCursors extends CommandGroup {
             if (output.json()) {
                 System.out.println(JsonOutput.line(Map.of("cursor", cursor(), "offset", offset)));
             } else {
-                System.err.println("cursor %s of stream %s stands at offset %d".formatted(cursor(), name(), offset));
+                System.err.println("cursor %s of stream %s is now at offset %d".formatted(cursor(), name(), offset));
             }
             return ExitCode.OK;
         }

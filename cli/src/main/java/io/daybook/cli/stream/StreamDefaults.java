@@ -8,11 +8,11 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code daybook stream defaults}: how the streams of a namespace are made. */
+/** {@code daybook stream defaults}: shows or changes the default settings of new streams in a namespace. */
 @Command(
         name = "defaults",
         description =
-                "Changes how streams are made unless 'create' says otherwise, as far as options say so, and prints it.",
+                "Changes the default settings of new streams in a namespace, and prints the result. Without options it only prints.",
         footer = {"", "Example: daybook stream defaults --retention-age 7d"})
 final class StreamDefaults extends StreamCommand.Base {
     @Mixin

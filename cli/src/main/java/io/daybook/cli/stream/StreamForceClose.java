@@ -8,18 +8,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream force-close}: goes on without a segment whose bookies are gone. */
+/** {@code daybook stream force-close}: abandons a segment whose bookies are permanently lost. */
 @Command(
         name = "force-close",
         description =
-                "Gives up a segment whose bookies are gone for good, so that the stream can be written again. Its records are lost, and readers are told.",
+                "Abandons a segment whose bookies are permanently lost, so that the stream can be written again. The segment's records are lost, and readers are notified of the gap.",
         footer = {"", "Example: daybook stream force-close numbers --segment 7 --yes"})
 final class StreamForceClose extends StreamCommand.OnStream {
     @Option(
             names = "--segment",
             required = true,
             paramLabel = "SEQ",
-            description = "its number, as 'stream info' prints it")
+            description = "the segment's number, as shown by 'stream info'")
     private long segment;
 
     @Mixin
@@ -28,7 +28,7 @@ final class StreamForceClose extends StreamCommand.OnStream {
     @Override
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
-        if (confirm.proceed("give up segment %d of stream %s and what is in it".formatted(segment, name()))) {
+        if (confirm.proceed("abandon segment %d of stream %s and its records".formatted(segment, name()))) {
             stream.forceClose(segment).join();
         }
         StreamCommand.print(stream.describe().join(), output.json());

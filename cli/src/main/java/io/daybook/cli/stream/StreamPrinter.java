@@ -21,15 +21,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command that prints the records of a stream, and optionally commits them to a cursor. */
+/** Base class of the commands that print the records of a stream, and optionally commit their offsets to a cursor. */
 abstract class StreamPrinter extends StreamCommand.OnStream {
     private static final long RETRY_BACKOFF_MILLIS = 500;
 
     @Option(
             names = "--format",
-            paramLabel = "FORM",
+            paramLabel = "FORMAT",
             description =
-                    "text (default): one value per line; ndjson: one record per line, as in the HTTP API; json: one record per line, with text values; base64: one encoded value per line; raw: values without separators")
+                    "output format: 'text' prints one value per line; 'ndjson' one record per line, as in the HTTP API; 'json' one record per line, with text values; 'base64' one encoded value per line; 'raw' the values without separators (default: text)")
     private @Nullable RecordEncoding form;
 
     @Option(
@@ -45,7 +45,7 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
                     "resume at this cursor, and commit the records that have been printed; a new cursor is created at the start position")
     private @Nullable String cursorName;
 
-    @Option(names = "--take-over", description = "take the cursor even if another consumer holds it")
+    @Option(names = "--take-over", description = "take over the cursor even if another consumer holds it")
     private boolean takeOver;
 
     private final BufferedOutput out = new BufferedOutput(System.out);
@@ -69,7 +69,7 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
             throw new CommandFailure(ExitCode.USAGE, "--last and --from both set the start position; keep one");
         }
         if (last != null && last < 0) {
-            throw new CommandFailure(ExitCode.USAGE, "--last is %d; give 0 or more".formatted(last));
+            throw new CommandFailure(ExitCode.USAGE, "--last is %d; use 0 or more".formatted(last));
         }
         if (takeOver && cursorName == null) {
             throw new CommandFailure(ExitCode.USAGE, "--take-over applies to a cursor; add --cursor NAME");
@@ -116,7 +116,9 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
         return ExitCode.OK;
     }
 
-    /** Returns the first stream that the name resolved to: an offset means nothing in a later stream of that name. */
+    /**
+     * Returns the stream, resolving its name only once. An offset would be meaningless in a later stream of that name.
+     */
     final LogStream stream(Namespace namespace) {
         if (stream == null) {
             stream = open(namespace);
@@ -158,7 +160,7 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
                     }
                     if (disconnected) {
                         disconnected = false;
-                        System.err.println("the cluster answers again; going on at offset " + reader.offset());
+                        System.err.println("the cluster is available again; resuming at offset " + reader.offset());
                     }
                     position = StartPosition.offset(reader.offset());
                     if (printNext(reader, reader.next()).endOfStream()) {
@@ -168,7 +170,8 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
                     if (!(Futures.cause(e) instanceof StreamException problem) || !isTransient(problem.advice())) {
                         throw e;
                     }
-                    // A reader is kept if possible: a new one cannot tell that the metadata was restored meanwhile.
+                    // Keep the reader if possible, because a new one could not detect that the metadata was restored
+                    // from a backup in the meantime.
                     if (reader != null && problem.advice() != Advice.RETRY) {
                         reader.close();
                         reader = null;

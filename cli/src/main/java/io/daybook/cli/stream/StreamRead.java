@@ -31,7 +31,7 @@ final class StreamRead extends StreamPrinter {
     @Option(
             names = {"--from", "--at"},
             paramLabel = "POSITION",
-            description = Positions.SYNTAX + " (default head)")
+            description = Positions.SYNTAX + " (default: head)")
     private @Nullable ReadPosition from;
 
     @Option(
@@ -40,14 +40,14 @@ final class StreamRead extends StreamPrinter {
             description = "stop after N records")
     private @Nullable Long count;
 
-    @Option(names = "--follow", description = "continue with new records, as 'tail' does")
+    @Option(names = "--follow", description = "continue with new records, as 'stream tail' does")
     private boolean follow;
 
     @Override
     protected void check() {
         super.check();
         if (count != null && count < 0) {
-            throw new CommandFailure(ExitCode.USAGE, "--count is %d; give 0 or more".formatted(count));
+            throw new CommandFailure(ExitCode.USAGE, "--count is %d; use 0 or more".formatted(count));
         }
         if (count != null && follow) {
             throw new CommandFailure(ExitCode.USAGE, "--count and --follow contradict each other; keep one");
@@ -86,7 +86,9 @@ final class StreamRead extends StreamPrinter {
         printUpTo(stream, start, tail, true);
     }
 
-    /** Prints what is readable without knowing the tail. Returns whether that was all that --count asked for. */
+    /**
+     * Prints the records that are readable without knowing the tail. Returns whether that satisfied {@code --count}.
+     */
     private boolean printBeforeFailure(LogStream stream, StartPosition start, CompletionException unknownTail) {
         try {
             return printUpTo(stream, start, Long.MAX_VALUE, false);
@@ -96,7 +98,7 @@ final class StreamRead extends StreamPrinter {
         }
     }
 
-    /** Returns false if no record arrived in time and {@code keepWaiting} is false. */
+    /** Prints the records before {@code tail}. Returns false if a read timed out and {@code keepWaiting} is false. */
     private boolean printUpTo(LogStream stream, StartPosition start, long tail, boolean keepWaiting) {
         try (StreamReader reader = stream.openReader(start).join()) {
             long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;

@@ -6,13 +6,13 @@ import io.daybook.stream.LogStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook stream rename}: another name for the same records. */
+/** {@code daybook stream rename}: renames a stream. */
 @Command(
         name = "rename",
-        description = "Gives a stream another name; whoever has it open notices nothing.",
+        description = "Renames a stream. Open readers and writers are not affected.",
         footer = {"", "Example: daybook stream rename numbers figures"})
 final class StreamRename extends StreamCommand.OnStream {
-    @Parameters(index = "1", paramLabel = "NEW", description = "its new name")
+    @Parameters(index = "1", paramLabel = "NEW", description = "the new name")
     private String next = "";
 
     @Override

@@ -10,15 +10,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream seal}: ends a stream for good. */
+/** {@code daybook stream seal}: permanently closes a stream for appends. */
 @Command(
         name = "seal",
-        description = "Ends a stream for good: nothing can be appended any more, and readers are told the end.",
+        description = "Seals a stream permanently. No more records can be appended, and readers receive an end-of-stream signal.",
         footer = {"", "Example: daybook stream seal numbers"})
 final class StreamSeal extends StreamCommand.OnStream {
     private static final Duration OWNER_WAIT = Duration.ofSeconds(30);
 
-    @Option(names = "--take-over", description = "also if a living process owns the stream")
+    @Option(names = "--take-over", description = "fence the current owner of the stream, instead of waiting up to 30 s for it to release the stream")
     private boolean takeOver;
 
     @Mixin

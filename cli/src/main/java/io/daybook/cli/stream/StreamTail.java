@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
             "         daybook stream tail orders --cursor billing --from head --format ndjson"
         })
 final class StreamTail extends StreamPrinter {
-    @Option(names = "--from", paramLabel = "POSITION", description = Positions.SYNTAX + " (default tail)")
+    @Option(names = "--from", paramLabel = "POSITION", description = Positions.SYNTAX + " (default: tail)")
     private @Nullable ReadPosition from;
 
     @Override

@@ -14,10 +14,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream truncate}: lets old records go. */
+/** {@code daybook stream truncate}: deletes the oldest records of a stream. */
 @Command(
         name = "truncate",
-        description = "Deletes the records before a position; their disk space follows segment by segment.",
+        description = "Deletes the records before a position. Their disk space is freed later, one segment at a time.",
         footer = {
             "",
             "Example: daybook stream truncate numbers --before 1000",
@@ -45,14 +45,14 @@ final class StreamTruncate extends StreamCommand.OnStream {
         return ExitCode.OK;
     }
 
-    /** Fails as a truncation to {@code before} would, and deletes nothing. */
+    /** Validates {@code before} for a dry run: fails as the truncation would, but deletes nothing. */
     static void checkPosition(LogStream stream, StartPosition before, boolean throughProxy, long localMillis) {
         if (before.kind() != StartPosition.Kind.TIME) {
             stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
                     .join()
                     .close();
         } else {
-            // An old proxy would truncate, so a proxy is asked about a time before all records.
+            // An older proxy would treat this request as a real truncation, so send a proxy a time before all records.
             stream.truncationOffset(throughProxy ? 0 : before.value(), OptionalLong.of(localMillis))
                     .join();
         }

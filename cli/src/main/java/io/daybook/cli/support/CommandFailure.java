@@ -3,7 +3,7 @@ package io.daybook.cli.support;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Ends a command: one sentence for the user and the exit code. */
+/** Ends a command with an exit code and a one-line message for the user. */
 public final class CommandFailure extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -24,7 +24,7 @@ public final class CommandFailure extends RuntimeException {
         this.quiet = quiet;
     }
 
-    /** An end that the user need not be told of. */
+    /** Returns a failure that sets the exit code but whose message is not printed. */
     public static CommandFailure quiet(int exitCode, String sentence) {
         return new CommandFailure(exitCode, sentence, null, true);
     }

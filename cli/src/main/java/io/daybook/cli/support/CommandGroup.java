@@ -4,7 +4,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A command that does nothing itself but holds others. */
+/** A command that only groups subcommands. Running it without a subcommand is a usage error. */
 public abstract class CommandGroup implements Runnable {
 
     @Spec

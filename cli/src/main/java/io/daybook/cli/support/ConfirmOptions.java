@@ -2,16 +2,20 @@ package io.daybook.cli.support;
 
 import picocli.CommandLine.Option;
 
-/** What destructive commands ask for. */
+/** The options of destructive commands, which require either {@code --yes} or {@code --dry-run}. */
 public final class ConfirmOptions {
 
-    @Option(names = "--yes", description = "really do it")
+    @Option(names = "--yes", description = "confirm the operation, which cannot be undone")
     private boolean yes;
 
-    @Option(names = "--dry-run", description = "only say what would be done")
+    @Option(names = "--dry-run", description = "print what would be done, and change nothing")
     private boolean dryRun;
 
-    /** True if the command shall do {@code what}; a dry run says it and answers false; neither option given is a usage error. */
+    /**
+     * Returns whether the command should perform {@code action}. A dry run prints the action and returns false.
+     *
+     * @throws CommandFailure if neither option was given
+     */
     public boolean proceed(String what) {
         if (dryRun) {
             System.err.println("would " + what);
@@ -19,7 +23,7 @@ public final class ConfirmOptions {
         }
         if (!yes) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "this would " + what + " for ever; add --yes to do it, or --dry-run to only look");
+                    ExitCode.USAGE, "this would " + what + " permanently; add --yes to confirm, or --dry-run to preview");
         }
         return true;
     }

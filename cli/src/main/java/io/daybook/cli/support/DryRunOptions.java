@@ -2,13 +2,13 @@ package io.daybook.cli.support;
 
 import picocli.CommandLine.Option;
 
-/** For commands that say themselves what they take away. */
+/** The {@code --dry-run} option, for commands that do not require confirmation with {@code --yes}. */
 public final class DryRunOptions {
 
-    @Option(names = "--dry-run", description = "only say what would be done")
+    @Option(names = "--dry-run", description = "print what would be done, and change nothing")
     private boolean dryRun;
 
-    @Option(names = "--yes", hidden = true, description = "taken, since other commands want it")
+    @Option(names = "--yes", hidden = true, description = "accepted for consistency with the commands that require it")
     @SuppressWarnings("unused")
     private boolean yes;
 
@@ -16,7 +16,7 @@ public final class DryRunOptions {
         return dryRun;
     }
 
-    /** True if the command shall do {@code what}; a dry run says it and answers false. */
+    /** Returns whether the command should perform {@code action}. A dry run prints the action and returns false. */
     public boolean proceed(String what) {
         if (dryRun) {
             System.err.println("would " + what);

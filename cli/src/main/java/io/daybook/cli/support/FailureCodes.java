@@ -9,7 +9,7 @@ import io.daybook.bookie.tools.UnusableDirectoryException;
 import io.daybook.ledger.LedgerException;
 import io.daybook.stream.StreamException;
 
-/** Which exit code each failure of the libraries means. */
+/** Maps Daybook's exceptions to exit codes. */
 public final class FailureCodes {
     private FailureCodes() {}
 
@@ -40,7 +40,7 @@ public final class FailureCodes {
         return failure instanceof TransportException ? ExitCode.UNAVAILABLE : ExitCode.FAILED;
     }
 
-    /** Nobody answered, or somebody did who keeps no cluster, or another kind of cluster. */
+    /** Distinguishes an unreachable ZooKeeper from other failures, such as missing or incompatible cluster metadata. */
     private static int ofMeta(MetaException failure) {
         return switch (failure.kind()) {
             case UNAVAILABLE, AMBIGUOUS -> ExitCode.UNAVAILABLE;

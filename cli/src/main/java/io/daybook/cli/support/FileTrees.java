@@ -8,11 +8,11 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** Folders with all that is in them. */
+/** Operations on directory trees. */
 public final class FileTrees {
     private FileTrees() {}
 
-    /** Deletes {@code folder} and everything below it; links are removed, not followed. */
+    /** Deletes {@code root} recursively. Symbolic links are removed, not followed. */
     public static void delete(Path folder) throws IOException {
         Files.walkFileTree(folder, new SimpleFileVisitor<>() {
             @Override

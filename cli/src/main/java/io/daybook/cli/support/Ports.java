@@ -1,6 +1,6 @@
 package io.daybook.cli.support;
 
-/** Port numbers as options give them. */
+/** Validates the port numbers in options. */
 public final class Ports {
     private Ports() {}
 
@@ -8,7 +8,7 @@ public final class Ports {
         if (port < 0 || port > 65_535) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "%s is %d, which is no port; use 0 (any free one) to 65535".formatted(option, port));
+                    "%s is %d, which is not a valid port; use 1 to 65535, or 0 for any free port".formatted(option, port));
         }
         return port;
     }

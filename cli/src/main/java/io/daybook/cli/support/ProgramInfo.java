@@ -4,7 +4,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IVersionProvider;
 
-/** Says which Daybook this is, as the build wrote it into the jar's manifest. */
+/** Provides the version and the main class of this program. */
 public final class ProgramInfo implements IVersionProvider {
 
     /** The main class, for commands that start this program as a child process. */

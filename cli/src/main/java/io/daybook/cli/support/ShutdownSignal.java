@@ -8,8 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a server run until the process is told to end, and lets that end wait, at most a minute, until the server has closed: make it before the server,
- * so that it is closed after it.
+ * Lets a command wait for Ctrl-C or SIGTERM, and then shut down gracefully.
+ *
+ * <p>A shutdown hook delays the exit of the JVM until this object is closed, for at most a minute. Declare it before
+ * the servers in a try-with-resources statement, so that it is closed after them.
  */
 public final class ShutdownSignal implements AutoCloseable {
     private final CompletableFuture<@Nullable Void> told = new CompletableFuture<>();
@@ -20,31 +22,33 @@ public final class ShutdownSignal implements AutoCloseable {
             told.complete(null);
             try {
                 if (!closed.await(60, TimeUnit.SECONDS)) {
-                    System.err.println("daybook: not everything had closed after a minute; ending all the same");
+                    System.err.println("daybook: the shutdown did not finish within a minute; exiting anyway");
                 }
             } catch (InterruptedException e) {
-                System.err.println("daybook: interrupted while closing; ending all the same");
+                System.err.println("daybook: interrupted during shutdown; exiting anyway");
             }
         });
     }
 
-    /** Returns when the process is told to end, by Ctrl-C or a signal. */
+    /** Blocks until the process receives a shutdown signal. */
     public void await() {
         await(told);
     }
 
-    /** As {@link #await()}, but returns or fails with {@code other} too. */
+    /**
+     * Blocks until the process receives a shutdown signal or {@code other} completes. Throws if {@code other} fails.
+     */
     public void await(CompletableFuture<?> other) {
         Blocking.await(
                 CompletableFuture.anyOf(told, other), e -> new CommandFailure(ExitCode.INTERRUPTED, "interrupted", e));
     }
 
-    /** Whether the process was told to end. */
+    /** Returns whether the process has received a shutdown signal. */
     public boolean told() {
         return told.isDone();
     }
 
-    /** Lets the process end. */
+    /** Lets the process exit. */
     @Override
     public void close() {
         closed.countDown();

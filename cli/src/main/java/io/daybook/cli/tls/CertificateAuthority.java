@@ -52,12 +52,15 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * A private authority that makes the certificates of one cluster: a folder with its own certificate and key, and one file with certificate and key for each
- * peer. Nothing that exists is overwritten; only the owner can read any of it.
+ * A private certificate authority (CA) for one cluster.
+ *
+ * <p>Its directory holds the CA's certificate and key, and one PEM file with key and certificate for each peer.
+ * Existing files are never overwritten, and all files are readable only by their owner.
  */
 final class CertificateAuthority {
     private static final Duration OWN_LIFE = Duration.ofDays(3650);
-    private static final Duration SKEW = Duration.ofHours(1); // clocks of other machines may be behind
+    // Certificates are backdated by this much, because the clocks of other machines may be behind.
+    private static final Duration SKEW = Duration.ofHours(1);
     private static final String CURVE = "secp256r1";
     private static final String SIGNATURE = "SHA256withECDSA";
     private static final Set<String> OF_SERVERS = Set.of(PeerName.BOOKIE, PeerName.PROXY);
@@ -74,10 +77,10 @@ final class CertificateAuthority {
         this.certificate = certificate;
     }
 
-    /** What was made for one peer. */
+    /** A certificate that was issued to a peer. */
     record Issued(PeerName peer, Path file, Instant until) {}
 
-    /** The authority in {@code folder}, which is made if there is none. */
+    /** Opens the CA in {@code directory}, or creates one if there is none. */
     static CertificateAuthority openOrMake(Path folder, String cluster) {
         try {
             Directories.make(
@@ -98,7 +101,7 @@ final class CertificateAuthority {
         if (!its.equals(cluster)) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
-                    "the authority in %s is that of cluster '%s'; say --cluster %s, or name another folder"
+                    "the certificate authority in %s belongs to cluster '%s'; pass --cluster %s, or use another directory"
                             .formatted(folder, its, its));
         }
         return new CertificateAuthority(folder, cluster, Objects.requireNonNull(own.key()), certificate);
@@ -112,7 +115,8 @@ final class CertificateAuthority {
                     : IETFUtils.valueToString(
                             subject.getRDNs(BCStyle.O)[0].getFirst().getValue());
         } catch (GeneralSecurityException unreadable) {
-            throw new IllegalStateException(unreadable); // Java has read it already
+            // Cannot happen: the certificate has already been parsed.
+            throw new IllegalStateException(unreadable);
         }
     }
 
@@ -137,26 +141,26 @@ final class CertificateAuthority {
             write(certificateOf(folder), pem("CERTIFICATE", certificate.getEncoded()));
             return new CertificateAuthority(folder, cluster, pair.getPrivate(), certificate);
         } catch (GeneralSecurityException refused) {
-            throw new IllegalStateException("this Java cannot make certificates", refused);
+            throw new IllegalStateException("this JVM cannot create certificates", refused);
         }
     }
 
-    /** Where an authority keeps the certificate that peers must trust. */
+    /** Returns the path of the CA certificate, which peers must trust. */
     static Path certificateOf(Path folder) {
         return folder.resolve("authority.pem");
     }
 
-    /** Where it keeps key and certificate of {@code peer}, once they are made. */
+    /** Returns the path of the file with the key and certificate of {@code peer}. The file may not exist yet. */
     static Path fileOf(Path folder, PeerName peer) {
-        // ':' stands in ids that are addresses, and not in names of files everywhere
+        // A bookie id may be an address with a ':', which some file systems do not allow in names.
         return folder.resolve("%s-%s.pem".formatted(peer.kind(), peer.name().replace(':', '_')));
     }
 
     /**
-     * Makes key and certificate of one peer.
+     * Creates the key and certificate of one peer.
      *
-     * @param kind {@link PeerName#BOOKIE} or another
-     * @param hosts names and addresses under which the peer is reached
+     * @param kind the kind of peer, such as {@link PeerName#BOOKIE}
+     * @param hosts the host names and IP addresses at which the peer is reached
      */
     Issued issue(String kind, String name, List<String> hosts, Duration life) {
         PeerName peer = new PeerName(cluster, kind, name);
@@ -173,7 +177,7 @@ final class CertificateAuthority {
         } catch (IOException unwritable) {
             throw failed(file, unwritable);
         } catch (GeneralSecurityException refused) {
-            throw new IllegalStateException("this Java cannot make certificates", refused);
+            throw new IllegalStateException("this JVM cannot create certificates", refused);
         }
         return new Issued(peer, file, until);
     }
@@ -227,11 +231,11 @@ final class CertificateAuthority {
             generator.initialize(new ECGenParameterSpec(CURVE));
             return generator.generateKeyPair();
         } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("this Java knows no elliptic curves", missing);
+            throw new IllegalStateException("this JVM does not support elliptic-curve keys", missing);
         }
     }
 
-    /** Positive, and never the same twice. */
+    /** Returns a random positive serial number. */
     private static BigInteger serial() {
         SecureEntropy entropy = new SecureEntropy();
         return BigInteger.valueOf(entropy.nextLong() >>> 1)
@@ -273,7 +277,7 @@ final class CertificateAuthority {
     private static CommandFailure exists(Path file) {
         return new CommandFailure(
                 ExitCode.CONFLICT,
-                "%s exists, and nothing is overwritten; move it away to have a new one made".formatted(file));
+                "%s already exists and is not overwritten; move it away to create a new one".formatted(file));
     }
 
     private static CommandFailure failed(Path place, IOException problem) {

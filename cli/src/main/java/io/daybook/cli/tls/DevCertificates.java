@@ -17,11 +17,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The certificates of a {@code dev} cluster, made when they are first needed and kept with its data. */
+/** The TLS certificates of a {@code dev} cluster. They are created on first use and stored with the cluster's data. */
 public final class DevCertificates {
     private static final String CLUSTER = "dev";
     private static final PeerName COMMANDS = new PeerName(CLUSTER, PeerName.CLIENT, "admin");
-    private static final Duration LIFE = Duration.ofDays(3650); // nobody renews them
+    // Long, because these certificates are never renewed.
+    private static final Duration LIFE = Duration.ofDays(3650);
 
     private final Path folder;
     private final CertificateAuthority authority;
@@ -32,7 +33,7 @@ public final class DevCertificates {
         this.authority = authority;
     }
 
-    /** Those in {@code folder}, which is made if it is missing, with one for commands. */
+    /** Opens or creates the certificate authority in {@code directory}, and the client certificate for CLI commands. */
     public static DevCertificates in(Path folder) {
         DevCertificates certificates = new DevCertificates(folder, CertificateAuthority.openOrMake(folder, CLUSTER));
         certificates.make(COMMANDS, List.of());
@@ -43,7 +44,10 @@ public final class DevCertificates {
         return folder;
     }
 
-    /** How commands speak to the cluster whose certificates are in {@code folder}. */
+    /**
+     * Returns the TLS settings with which CLI commands connect to the cluster whose certificates are in
+     * {@code directory}.
+     */
     public static TlsSettings ofCommands(Path folder) {
         return new TlsSettings(
                 TlsMode.REQUIRED,
@@ -51,7 +55,10 @@ public final class DevCertificates {
                         CertificateAuthority.fileOf(folder, COMMANDS), CertificateAuthority.certificateOf(folder)));
     }
 
-    /** Settings of the next bookie, whose directories are these. Its name stands in its certificate, so it is chosen before it starts. */
+    /**
+     * Returns the TLS settings of the next bookie, and creates its certificate if necessary. The certificate contains
+     * the bookie id, so a new bookie's id is chosen here, before the bookie starts.
+     */
     public Map<String, String> ofBookie(Layout directories) {
         bookies++;
         String id = nameIn(Layout.identity(directories.journal()), "b" + bookies);

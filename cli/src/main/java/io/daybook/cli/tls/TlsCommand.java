@@ -16,52 +16,52 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook tls …}: certificates. */
+/** {@code daybook tls …}: creates TLS certificates. */
 @Command(
         name = "tls",
-        description = "Certificates for bookies, proxies and clients.",
+        description = "Creates TLS certificates for bookies, proxies and clients.",
         subcommands = {TlsCommand.Init.class})
 public final class TlsCommand extends CommandGroup {
-    /** How the machine that a server runs on calls itself. */
+    /** The default host names of a server certificate: those of the local machine. */
     static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
 
     @Command(
             name = "init",
             description = {
-                "Makes an authority in a folder, unless there is one, and certificates for the peers that are named.",
-                "A peer is bookie/ID, proxy/NAME or client/NAME. '@' and a list of hosts follow those that others connect to: names or addresses, as clients are told them. Without them, only this machine finds a bookie or proxy to be who it is.",
-                "Each peer gets one file with key and certificate, and needs authority.pem beside it. Keep authority-key.pem away from all of them."
+                "Issues certificates for the given peers. It first creates a certificate authority in DIR, unless there is one.",
+                "A peer is bookie/ID, proxy/NAME or client/NAME. For a server, append '@' and the host names or addresses that clients use to connect to it. Without them, the certificate of a bookie or proxy is valid only for localhost.",
+                "Each peer gets one file with its key and certificate, and also needs authority.pem. Do not copy authority-key.pem to any peer."
             },
             footer = {"", "Example: daybook tls init certificates bookie/b1@10.0.0.11 bookie/b2@10.0.0.12 client/app"})
     static final class Init implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "DIR", description = "where the files are; made if missing")
+        @Parameters(index = "0", paramLabel = "DIR", description = "directory for the certificates; created if missing")
         private Path folder = Path.of("");
 
         @Parameters(
                 index = "1..*",
                 arity = "0..*",
                 paramLabel = "PEER[@HOST,…]",
-                description = "such as bookie/b1@10.0.0.11 (default: client/admin)")
+                description = "a peer, such as bookie/b1@10.0.0.11 (default: client/admin)")
         private List<String> peers = new ArrayList<>();
 
         @Option(
                 names = "--cluster",
                 paramLabel = "NAME",
                 defaultValue = "daybook",
-                description = "name of the cluster, part of all certificates (default ${DEFAULT-VALUE})")
+                description = "name of the cluster, which is part of every certificate (default: ${DEFAULT-VALUE})")
         private String cluster = "";
 
         @Option(
                 names = "--days",
                 paramLabel = "N",
                 defaultValue = "365",
-                description = "how long the certificates of peers are valid, 1 to 3650 (default ${DEFAULT-VALUE})")
+                description = "validity of the peers' certificates in days, 1 to 3650 (default: ${DEFAULT-VALUE})")
         private int days;
 
         @Mixin
         private final OutputOptions output = new OutputOptions();
 
-        /** A peer as it is written. */
+        /** A peer argument, parsed. */
         private record Wanted(String kind, String name, List<String> hosts) {}
 
         @Override
@@ -92,7 +92,7 @@ public final class TlsCommand extends CommandGroup {
             if (known == null) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "'%s' of cluster '%s' is no peer; say bookie/ID, proxy/NAME or client/NAME, with letters, digits, '.', '_', '-' and ':' only"
+                        "'%s' of cluster '%s' is not a valid peer; use bookie/ID, proxy/NAME or client/NAME, with letters, digits, '.', '_', '-' and ':' only"
                                 .formatted(peer, cluster));
             }
             boolean server = !known.kind().equals(PeerName.CLIENT);
@@ -102,7 +102,7 @@ public final class TlsCommand extends CommandGroup {
             if (hosts.stream().anyMatch(host -> !host.matches("[A-Za-z0-9.:*-]+"))) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "'%s' has no list of hosts after the '@'; say names or addresses, divided by commas"
+                        "'%s' has no valid list of hosts after the '@'; use host names or addresses, separated by commas"
                                 .formatted(text));
             }
             return new Wanted(known.kind(), known.name(), hosts);
