@@ -19,23 +19,24 @@ final class Converters {
     private Converters() {}
 
     static void register(CommandLine program) {
-        program.registerConverter(Replication.class, sentences(Replication::parse));
-        program.registerConverter(DataSize.class, sentences(DataSize::parse));
-        program.registerConverter(Duration.class, sentences(Positions::parseDuration));
-        program.registerConverter(Path.class, sentences(Converters::path));
-        program.registerConverter(LedgerId.class, sentences(Converters::ledger));
-        program.registerConverter(DigestType.class, sentences(Converters::digest));
-        program.registerConverter(StartPosition.class, sentences(Positions::parse));
+        program.registerConverter(Replication.class, withUsageErrors(Replication::parse));
+        program.registerConverter(DataSize.class, withUsageErrors(DataSize::parse));
+        program.registerConverter(Duration.class, withUsageErrors(Positions::parseDuration));
+        program.registerConverter(Path.class, withUsageErrors(Converters::path));
+        program.registerConverter(LedgerId.class, withUsageErrors(Converters::ledger));
+        program.registerConverter(DigestType.class, withUsageErrors(Converters::digest));
+        program.registerConverter(StartPosition.class, withUsageErrors(Positions::parse));
         program.registerConverter(
-                ReadPosition.class, sentences(word -> new ReadPosition(Positions.parse(word), word.startsWith("-"))));
+                ReadPosition.class,
+                withUsageErrors(argument -> new ReadPosition(Positions.parse(argument), argument.startsWith("-"))));
     }
 
-    private static <T> ITypeConverter<T> sentences(ITypeConverter<T> parse) {
-        return word -> {
+    private static <T> ITypeConverter<T> withUsageErrors(ITypeConverter<T> parse) {
+        return argument -> {
             try {
-                return parse.convert(word);
-            } catch (IllegalArgumentException wrong) {
-                throw new TypeConversionException(wrong.getMessage());
+                return parse.convert(argument);
+            } catch (IllegalArgumentException invalid) {
+                throw new TypeConversionException(invalid.getMessage());
             }
         };
     }
@@ -43,26 +44,28 @@ final class Converters {
     /**
      * Rejects an empty path, which usually comes from an unset shell variable and does not mean the current directory.
      */
-    private static Path path(String word) {
-        if (word.isBlank()) {
+    private static Path path(String argument) {
+        if (argument.isBlank()) {
             throw new IllegalArgumentException("the path is empty; use . for the current directory");
         }
-        return Path.of(word);
+        return Path.of(argument);
     }
 
-    private static LedgerId ledger(String word) {
+    private static LedgerId ledger(String argument) {
         try {
-            return new LedgerId(Long.parseLong(word));
+            return new LedgerId(Long.parseLong(argument));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("'" + word + "' is not a ledger id; use a whole number, 0 or greater", e);
+            throw new IllegalArgumentException(
+                    "'" + argument + "' is not a ledger id; use a whole number, 0 or greater", e);
         }
     }
 
-    private static DigestType digest(String word) {
+    private static DigestType digest(String argument) {
         try {
-            return DigestType.valueOf(word.toUpperCase(Locale.ROOT));
+            return DigestType.valueOf(argument.toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("'" + word + "' is not a digest; use CRC32C, CRC32, HMAC or DUMMY", e);
+            throw new IllegalArgumentException(
+                    "'" + argument + "' is not a digest; use CRC32C, CRC32, HMAC or DUMMY", e);
         }
     }
 }

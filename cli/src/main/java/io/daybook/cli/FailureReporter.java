@@ -28,48 +28,49 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
     @Override
     public int handleParseException(ParameterException problem, String[] arguments) {
         CommandLine command = problem.getCommandLine();
-        String sentence = String.valueOf(problem.getMessage());
+        String message = String.valueOf(problem.getMessage());
         if (problem instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {
-            String word = unmatched.getUnmatched().get(0);
-            sentence = (word.startsWith("-") ? "unknown option '" : "unknown command or argument '") + word + "'";
-            List<String> near = unmatched.getSuggestions();
-            String instead = instead(command, word);
-            if (!instead.isEmpty()) {
-                sentence += "; " + instead;
-            } else if (!near.isEmpty()) {
-                sentence += "; did you mean " + String.join(" or ", near) + "?";
+            String argument = unmatched.getUnmatched().get(0);
+            message =
+                    (argument.startsWith("-") ? "unknown option '" : "unknown command or argument '") + argument + "'";
+            List<String> suggestions = unmatched.getSuggestions();
+            String hint = hint(command, argument);
+            if (!hint.isEmpty()) {
+                message += "; " + hint;
+            } else if (!suggestions.isEmpty()) {
+                message += "; did you mean " + String.join(" or ", suggestions) + "?";
             }
         }
-        System.err.println("daybook: " + inPlainWords(sentence) + " (see '"
+        System.err.println("daybook: " + reword(message) + " (see '"
                 + command.getCommandSpec().qualifiedName() + " --help')");
         return ExitCode.USAGE;
     }
 
     /** Returns a hint for a common mistake that leads to the unexpected {@code argument}, or an empty string. */
-    private static String instead(CommandLine command, String word) {
-        if (word.equals("version")) {
+    private static String hint(CommandLine command, String argument) {
+        if (argument.equals("version")) {
             return "did you mean --version?";
         }
-        if (word.equals("help")) {
+        if (argument.equals("help")) {
             return "did you mean --help?";
         }
-        if (word.contains("://")) {
-            return "select a cluster with --metadata " + word;
+        if (argument.contains("://")) {
+            return "select a cluster with --metadata " + argument;
         }
-        if (command.getCommandName().equals("append") && !word.startsWith("-")) {
+        if (command.getCommandName().equals("append") && !argument.startsWith("-")) {
             return "the data to append is read from standard input, for example with <FILE";
         }
         return "";
     }
 
     /** Rewords picocli's messages that mention Java types or enum constants. */
-    private static String inPlainWords(String sentence) {
-        Matcher choice = CHOICE.matcher(sentence);
+    private static String reword(String message) {
+        Matcher choice = CHOICE.matcher(message);
         String plain = choice.find()
                 ? choice.replaceFirst(Matcher.quoteReplacement("'%s' is not one of %s"
                         .formatted(choice.group(2), choice.group(1).toLowerCase(Locale.ROOT))))
-                : sentence;
+                : message;
         return plain.replace('\n', ' ')
                 .replaceFirst("^Error: ", "")
                 .replaceFirst("option option", "option")
@@ -81,14 +82,14 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
     public int handleExecutionException(Exception thrown, CommandLine command, ParseResult parsed) throws Exception {
         Throwable problem = Futures.cause(thrown);
         if (problem instanceof CommandFailure failure) {
-            return end(failure);
+            return report(failure);
         }
         if (problem instanceof DaybookException known) {
-            return end(known.getMessage(), FailureCodes.exitCode(known));
+            return report(known.getMessage(), FailureCodes.exitCode(known));
         }
         Throwable io = problem instanceof UncheckedIOException ? problem.getCause() : problem;
         if (io instanceof IOException failure) {
-            return end(FileReason.of(failure), ExitCode.FAILED);
+            return report(FileReason.of(failure), ExitCode.FAILED);
         }
         // Any other exception is a bug, so let picocli print its stack trace.
         throw thrown;
@@ -99,16 +100,16 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
         try {
             return new RunLast().execute(parsed);
         } catch (CommandFailure failure) {
-            return end(failure);
+            return report(failure);
         }
     }
 
-    private static int end(CommandFailure failure) {
-        return failure.quiet() ? failure.exitCode() : end(failure.getMessage(), failure.exitCode());
+    private static int report(CommandFailure failure) {
+        return failure.quiet() ? failure.exitCode() : report(failure.getMessage(), failure.exitCode());
     }
 
-    private static int end(@org.jspecify.annotations.Nullable String sentence, int code) {
-        System.err.println("daybook: " + sentence);
+    private static int report(@org.jspecify.annotations.Nullable String message, int code) {
+        System.err.println("daybook: " + message);
         return code;
     }
 }

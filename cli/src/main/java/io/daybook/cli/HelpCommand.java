@@ -21,18 +21,18 @@ final class HelpCommand implements Runnable {
     private CommandSpec spec;
 
     @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "the command, such as 'stream read'")
-    private List<String> words = new ArrayList<>();
+    private List<String> names = new ArrayList<>();
 
     @Override
     public void run() {
         CommandLine command = spec.root().commandLine();
-        for (String word : words) {
-            CommandLine next = command.getSubcommands().get(word);
+        for (String name : names) {
+            CommandLine next = command.getSubcommands().get(name);
             if (next == null) {
                 throw new ParameterException(
                         command,
                         "'%s' has no command '%s'"
-                                .formatted(command.getCommandSpec().qualifiedName(), word));
+                                .formatted(command.getCommandSpec().qualifiedName(), name));
             }
             command = next;
         }

@@ -29,7 +29,8 @@ import picocli.CommandLine.Command;
 /** The entry point of {@code daybook}: parses the command line and exits with the command's code. */
 @Command(
         name = "daybook",
-        description = "Daybook is a replicated, durable log store. This program runs its servers, and reads, writes and administers its streams and ledgers.",
+        description =
+                "Daybook is a replicated, durable log store. This program runs its servers, and reads, writes and administers its streams and ledgers.",
         mixinStandardHelpOptions = true,
         versionProvider = ProgramInfo.class,
         synopsisSubcommandLabel = "COMMAND",
@@ -73,11 +74,11 @@ public final class Main extends CommandGroup {
 
     /** Runs one command and returns its exit code. */
     public static int execute(String... args) {
-        for (String word : args) {
-            if (word.indexOf('\ufffd') >= 0) {
+        for (String argument : args) {
+            if (argument.indexOf('\ufffd') >= 0) {
                 // Java replaces invalid bytes with U+FFFD, so two different arguments could become the same name.
-                System.err.println(
-                        "daybook: '%s' is not UTF-8 text; convert it, for example with iconv -t UTF-8".formatted(word));
+                System.err.println("daybook: '%s' is not UTF-8 text; convert it, for example with iconv -t UTF-8"
+                        .formatted(argument));
                 return ExitCode.USAGE;
             }
         }
@@ -94,7 +95,7 @@ public final class Main extends CommandGroup {
      * Building the model of all commands would be a large part of a short command's run time.
      */
     private static CommandLine commandLine(String name) {
-        FailureReporter problems = new FailureReporter();
+        FailureReporter reporter = new FailureReporter();
         List<Class<?>> named = COMMANDS.stream()
                 .filter(command -> !command.equals(HelpCommand.class)
                         && command.getAnnotation(Command.class).name().equals(name))
@@ -104,9 +105,9 @@ public final class Main extends CommandGroup {
         // Disable picocli's @file arguments: '@orders' is a name, even if a file called 'orders' exists.
         program.setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .setParameterExceptionHandler(problems)
-                .setExecutionExceptionHandler(problems)
-                .setExecutionStrategy(problems::execute);
+                .setParameterExceptionHandler(reporter)
+                .setExecutionExceptionHandler(reporter)
+                .setExecutionStrategy(reporter::execute);
         Converters.register(program);
         return program;
     }

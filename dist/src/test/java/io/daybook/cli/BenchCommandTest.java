@@ -125,7 +125,7 @@ class BenchCommandTest {
         Ran ran = run("bench", "write", "--duration", "200ms", "--warmup", "0s", "--html", page.toString())
                 .fine(PROGRESS_LINES);
 
-        assertThat(ran.text()).contains("throughput", "p99.9", "servers not known", "read back: what was acknowledged");
+        assertThat(ran.text()).contains("throughput", "p99.9", "servers unknown", "read back; content and order match");
         assertThat(Files.readString(page))
                 .contains(
                         "<svg",
@@ -165,9 +165,9 @@ class BenchCommandTest {
     @ValueSource(strings = {"write", "read", "tail", "mixed", "recovery"})
     void aFolderForAThrowAwayClusterAndTheNameOfAnotherAreOneTooMany(String work) {
         run("bench", work, "--data", directory.toString())
-                .refused(ExitCode.USAGE, "--data starts a cluster and --metadata names one; give one of them");
+                .refused(ExitCode.USAGE, "--data starts a temporary cluster, but --metadata selects an existing one");
         run("bench", work, "--data", directory.toString(), "--local")
-                .refused(ExitCode.USAGE, "--local starts a cluster and --metadata names one; give one of them");
+                .refused(ExitCode.USAGE, "--local starts a temporary cluster, but --metadata selects an existing one");
 
         assertThat(directory).isEmptyDirectory();
     }
@@ -176,7 +176,7 @@ class BenchCommandTest {
     @CsvSource({
         "write --replication 21/3/2, 21 bookies, at most 20",
         "read --volume 1000TiB, needs, smaller --volume",
-        "write --target table, 'table' is none of, 'ledger, stream'",
+        "write --target table, 'table' is not one of, 'ledger, stream'",
         "write --window x, 'x' is not a whole number, --help",
         "write --rate x, 'x' is not a number, --help",
         "write --rate 1 --window 1, daybook: --window=N, mutually exclusive"
@@ -199,8 +199,8 @@ class BenchCommandTest {
         Ran.daybook(words.toArray(String[]::new))
                 .refused(
                         ExitCode.USAGE,
-                        option.split(" ")[0] + " is about a cluster that runs already",
-                        "name the cluster with --metadata");
+                        option.split(" ")[0] + " applies only to an existing cluster",
+                        "select a cluster with --metadata");
 
         assertThat(directory).isEmptyDirectory();
     }
@@ -208,7 +208,7 @@ class BenchCommandTest {
     @Test
     void serversAreProcessesOfThisMachine() {
         run("bench", "write", "--server-pids", "1,4194999")
-                .refused(ExitCode.USAGE, "--server-pids names 4194999, which is no process of this machine");
+                .refused(ExitCode.USAGE, "--server-pids contains 4194999, which is not a process on this machine");
     }
 
     @Test

@@ -132,7 +132,7 @@ class BookieFilesTest {
                 "bookie.folder=" + folder.resolve("nothing"),
                 "--metadata",
                 cluster.uri().toString());
-        assertThat(fresh.fine(0).text()).contains("no such directory").contains("a start makes a new bookie");
+        assertThat(fresh.fine(0).text()).contains("no such directory").contains("a new bookie will be created");
     }
 
     @Test

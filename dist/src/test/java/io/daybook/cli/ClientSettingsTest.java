@@ -193,12 +193,12 @@ class ClientSettingsTest {
                     List.of("client.placement.policy=rack", "rack-aware"),
                     List.of("client.placement.polizy=rack-aware", "did you mean 'client.placement.policy'"),
                     List.of("client.window-entries=0", "from 1 to 1000000"),
-                    List.of("bookie.port=1", "settings of clients only"))) {
+                    List.of("bookie.port=1", "accepts only client settings"))) {
                 List<String> all = new ArrayList<>(words);
                 all.addAll(List.of("--metadata", nowhere, "--set", wrong.get(0)));
                 Ran.daybook(all.toArray(String[]::new)).refused(ExitCode.USAGE, wrong.get(1));
             }
         }
-        Ran.daybook("bookie", "start", "--set", RACKS).refused(ExitCode.USAGE, "means nothing to a bookie");
+        Ran.daybook("bookie", "start", "--set", RACKS).refused(ExitCode.USAGE, "has no effect on a bookie");
     }
 }

@@ -146,7 +146,7 @@ class ClusterCommandsTest {
         run("bookie", "readonly", bookie, "--off").fine(1);
 
         assertThat(run("bookie", "maintenance", bookie, "--for", "2h").fine(1).err())
-                .contains("may be away for 2h");
+                .contains("may be down for 2h");
         run("bookie", "gc", bookie, "--suspend").fine(1);
         assertThat(run("cluster", "operations").fine(0).lines())
                 .hasSize(3) // the head, too
@@ -246,7 +246,8 @@ class ClusterCommandsTest {
     void anotherProcessSeesWhatARecoveryDecided() {
         String id =
                 feed("1\n2\n", "ledger", "append", "--no-close").fine(0).text().strip();
-        assertThat(run("ledger", "trace", id).fine(0).text()).contains("OPEN", "fragment", "no decisions were kept");
+        assertThat(run("ledger", "trace", id).fine(0).text())
+                .contains("OPEN", "fragment", "no decisions were recorded");
 
         run("ledger", "recover", id).fine(0);
 

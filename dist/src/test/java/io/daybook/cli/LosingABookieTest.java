@@ -75,12 +75,12 @@ class LosingABookieTest {
 
     @Test
     void aBookieAsksTheOthersWithItsOwnCertificateWhereTheyWantOne() throws IOException {
-        DevCertificates certificates = DevCertificates.in(folder.resolve("certificates"));
+        DevCertificates certificates = DevCertificates.openOrCreate(folder.resolve("certificates"));
         List<Map<String, String>> secured = new ArrayList<>();
         EmbeddedBookies.Options options = EmbeddedBookies.Options.of(3)
                 .in(folder)
                 .tuned(chosen -> {
-                    secured.add(certificates.ofBookie(chosen.layout()));
+                    secured.add(certificates.nextBookieSettings(chosen.layout()));
                     Map<String, String> settings = new LinkedHashMap<>(secured.get(secured.size() - 1));
                     settings.put("metadata.uri", chosen.metadata().toString());
                     settings.put("memory", chosen.memory().toString());
@@ -95,7 +95,7 @@ class LosingABookieTest {
                 });
         try (EmbeddedBookies cluster = EmbeddedBookies.start(options)) {
             TlsConfig commands =
-                    DevCertificates.ofCommands(certificates.folder()).files();
+                    DevCertificates.clientSettings(certificates.directory()).files();
             append(
                     cluster.uri().toString(),
                     "3/3/2",
@@ -146,7 +146,7 @@ class LosingABookieTest {
                     daybook(uri, "bookie", "replace", cluster.address(lost).toString());
 
             assertThat(replaced.code()).as(replaced.err()).isZero();
-            assertThat(replaced.err()).contains("bookie " + bookie + " is forgotten");
+            assertThat(replaced.err()).contains("bookie " + bookie + " is decommissioned");
             assertThat(daybook(uri, "bookie", "list").fine(0).text()).doesNotContain(bookie + " ");
             daybook(uri, "cluster", "audit", "--copies").fine(0);
         }

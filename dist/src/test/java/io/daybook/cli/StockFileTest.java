@@ -88,11 +88,11 @@ class StockFileTest {
 
         assertThat(keys).hasSizeGreaterThan(200);
         assertThat(opened.stock()).isTrue();
-        assertThat(opened.notes()).noneMatch(note -> note.contains("no such key is known"));
+        assertThat(opened.notes()).noneMatch(note -> note.contains("the key is unknown"));
         assertThat(problems(opened))
                 .as("protection that does not exist, and keys for which 1 is no value")
                 .hasSize(7)
-                .filteredOn(problem -> problem.contains("asks for"))
+                .filteredOn(problem -> problem.contains("enables"))
                 .hasSize(3);
     }
 
@@ -111,11 +111,11 @@ class StockFileTest {
                         """).notes();
 
         assertThat(notes).hasSize(5);
-        assertThat(notes.get(0)).contains("bk_server.conf:3: bookiePort is given twice; line 2 counts");
+        assertThat(notes.get(0)).contains("bk_server.conf:3: bookiePort is given twice; the value on line 2 applies");
         assertThat(notes.get(1)).contains("bk_server.conf:4: gcWaitTime has no effect");
-        assertThat(notes.get(2)).contains("bk_server.conf:7: bookyPort has no effect: no such key is known");
+        assertThat(notes.get(2)).contains("bk_server.conf:7: bookyPort has no effect: the key is unknown");
         assertThat(notes.get(3)).contains("bk_server.conf:8: zkServers has no effect");
-        assertThat(notes.get(4)).contains("bk_server.conf:10: journalMaxSizeMB is taken as 16MiB");
+        assertThat(notes.get(4)).contains("bk_server.conf:10: journalMaxSizeMB is changed to 16MiB");
     }
 
     @Test
@@ -125,7 +125,7 @@ class StockFileTest {
 
         assertThat(notes).hasSize(2);
         assertThat(notes.get(0))
-                .contains("bk_server.conf:2: httpServerPort, httpServerHost have no effect: the HTTP server of");
+                .contains("bk_server.conf:2: httpServerPort, httpServerHost have no effect: bookie.admin.port and");
         assertThat(notes.get(1)).contains("bk_server.conf:3: gcWaitTime has no effect");
     }
 

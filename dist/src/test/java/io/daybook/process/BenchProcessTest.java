@@ -82,7 +82,7 @@ class BenchProcessTest {
 
             assertThat(run.output()).contains("throughput");
             assertThat(run.exitCode()).as(run.errors()).isZero();
-            assertThat(run.errors()).contains("daybook: bookie-1, with status 137, ended while the load ran");
+            assertThat(run.errors()).contains("daybook: bookie-1, with status 137, exited during the benchmark");
         }
 
         assertThat(data()).isEmptyDirectory();
@@ -129,7 +129,7 @@ class BenchProcessTest {
             assertThat(run.exitCode()).as(run.errors()).isEqualTo(143);
             assertThat(run.errors())
                     .endsWith("daybook: interrupted; there is no result\n")
-                    .doesNotContain("no ZooKeeper server answers", "will be replaced", "not everything had closed");
+                    .doesNotContain("no ZooKeeper server answers", "will be replaced", "the shutdown did not finish");
         }
 
         assertThat(data()).isEmptyDirectory();

@@ -151,7 +151,7 @@ class CommandProcessTest {
         for (LauncherTest.Ran ran : List.of(stream, ledger)) {
             assertThat(ran.errors())
                     .contains("daybook: standard input is closed")
-                    .endsWith("</dev/null for none\n");
+                    .endsWith("</dev/null for empty input\n");
             assertThat(ran.code()).isEqualTo(2);
             assertThat(ran.output()).isEmpty();
         }

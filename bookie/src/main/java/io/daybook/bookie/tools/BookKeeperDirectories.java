@@ -10,17 +10,19 @@ import java.util.Optional;
  * have none of Daybook's other files.
  */
 public final class BookKeeperDirectories {
-    private static final List<String> OURS = List.of("current/IDENTITY", "journal.mark", "entries", "index");
+    private static final List<String> DAYBOOK_FILES = List.of("current/IDENTITY", "journal.mark", "entries", "index");
 
     private BookKeeperDirectories() {}
 
     /** Returns the first of {@code directories} that belongs to a BookKeeper bookie. */
     public static Optional<Path> first(List<Path> directories) {
-        return directories.stream().filter(BookKeeperDirectories::isOne).findFirst();
+        return directories.stream()
+                .filter(BookKeeperDirectories::isBookKeeperDirectory)
+                .findFirst();
     }
 
-    private static boolean isOne(Path directory) {
+    private static boolean isBookKeeperDirectory(Path directory) {
         return Files.exists(directory.resolve("current/VERSION"))
-                && OURS.stream().noneMatch(name -> Files.exists(directory.resolve(name)));
+                && DAYBOOK_FILES.stream().noneMatch(name -> Files.exists(directory.resolve(name)));
     }
 }

@@ -51,26 +51,26 @@ public final class EntryLogFiles {
     }
 
     public static EntryLogFiles of(StoppedBookie bookie) {
-        List<Path> folders = bookie.config().layout().allData().stream()
+        List<Path> directories = bookie.config().layout().allData().stream()
                 .map(data -> new Layout(data, data).entries())
                 .toList();
-        EntryLogFiles found =
-                new EntryLogFiles(bookie, bookie.await(() -> ListedFiles.read(folders, bookie.disk(), bookie.loop())));
-        TreeMap<Long, Path> there = new TreeMap<>();
-        for (Path folder : folders) {
-            for (String name : bookie.await(() -> bookie.disk().list(folder, bookie.loop()))) {
+        EntryLogFiles found = new EntryLogFiles(
+                bookie, bookie.await(() -> ListedFiles.read(directories, bookie.disk(), bookie.loop())));
+        TreeMap<Long, Path> onDisk = new TreeMap<>();
+        for (Path directory : directories) {
+            for (String name : bookie.await(() -> bookie.disk().list(directory, bookie.loop()))) {
                 long number = Layout.entryLogNumber(name);
                 if (number > 0) {
-                    there.put(number, Layout.file(folder, name));
+                    onDisk.put(number, Layout.file(directory, name));
                 }
             }
         }
         TreeMap<Long, EntryFile> all = new TreeMap<>();
-        there.forEach((number, path) -> all.put(number, new EntryFile(number, path, null)));
+        onDisk.forEach((number, path) -> all.put(number, new EntryFile(number, path, null)));
         found.manifest
                 .files()
                 .forEach(listed ->
-                        all.put(listed.number(), new EntryFile(listed.number(), there.get(listed.number()), listed)));
+                        all.put(listed.number(), new EntryFile(listed.number(), onDisk.get(listed.number()), listed)));
         found.files.addAll(all.values());
         return found;
     }
@@ -103,7 +103,7 @@ public final class EntryLogFiles {
     }
 
     /** Reads and verifies every block of {@code contents}, and passes the blocks to {@code receiver} in order. */
-    public void eachBlock(EntryFile file, FileContents contents, BlockReceiver receiver) {
+    public void forEachBlock(EntryFile file, FileContents contents, BlockReceiver receiver) {
         Path path = file.path();
         if (path == null || contents.runs().isEmpty()) {
             return;

@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
 public record ReadOnlyStore(MetaStore store) implements MetaStore {
 
     /** The code under trial tried to write to the metadata store. */
-    public static final class WouldChange extends RuntimeException {
+    public static final class WriteAttempted extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        WouldChange(String path) {
+        WriteAttempted(String path) {
             super(path + " would be written");
         }
     }
 
     private static <T> Promise<T> refuse(String path, Loop loop) {
         Promise<T> refused = loop.promise();
-        refused.completeExceptionally(new WouldChange(path));
+        refused.completeExceptionally(new WriteAttempted(path));
         return refused;
     }
 

@@ -61,8 +61,7 @@ public final class Salvage implements AutoCloseable {
     private final StoreReplay replay;
 
     // For each ledger, the last entry log with a note that discards the ledger's earlier data.
-    private final TreeMap<Long, Long> forgottenIn =
-            new TreeMap<>();
+    private final TreeMap<Long, Long> discardedIn = new TreeMap<>();
     // For each ledger, the ids of the entries in damaged blocks.
     private final TreeMap<Long, TreeSet<Long>> damaged = new TreeMap<>();
     // The entry logs whose full contents are unknown.
@@ -116,11 +115,11 @@ public final class Salvage implements AutoCloseable {
     public static Result run(StoppedBookie from, Path into, Listener listener) throws IOException {
         Layout old = from.config().layout();
         // Maps old directories to new ones. A directory that serves for both journal and data is mapped only once.
-        Map<Path, Path> copies = new LinkedHashMap<>();
+        Map<Path, Path> newDirectories = new LinkedHashMap<>();
         for (List<Path> kind : List.of(old.allJournals(), old.allData())) {
-            String name = copies.isEmpty() ? "journal" : "data";
+            String name = newDirectories.isEmpty() ? "journal" : "data";
             for (Path directory : kind) {
-                if (copies.containsKey(directory)) {
+                if (newDirectories.containsKey(directory)) {
                     continue;
                 }
                 int number = kind.indexOf(directory) + 1;
@@ -128,22 +127,22 @@ public final class Salvage implements AutoCloseable {
                 from.await(() -> from.disk().createDirectories(fresh.resolve("current"), from.loop()));
                 copy(Layout.identity(directory), Layout.identity(fresh));
                 copy(Layout.cookie(directory), Layout.cookie(fresh));
-                copies.put(directory, fresh);
+                newDirectories.put(directory, fresh);
             }
         }
         Layout directories = Layout.of(
-                old.allJournals().stream().map(copies::get).toList(),
-                old.allData().stream().map(copies::get).toList());
+                old.allJournals().stream().map(newDirectories::get).toList(),
+                old.allData().stream().map(newDirectories::get).toList());
         Salvage salvage = new Salvage(from, directories, listener);
         Map<Long, EntryIdRanges> lost;
         try (salvage) {
             lost = salvage.run();
         }
         long entries = 0;
-        try (StoppedIndex made = StoppedIndex.open(directories.index())) {
-            List<Long> ledgers = made.ledgers();
+        try (StoppedIndex newIndex = StoppedIndex.open(directories.index())) {
+            List<Long> ledgers = newIndex.ledgers();
             for (long ledger : ledgers) {
-                entries += made.index().entries(ledger).length;
+                entries += newIndex.index().entries(ledger).length;
             }
             return new Result(directories, ledgers.size(), entries, lost, salvage.gaps, salvage.doubts);
         }
@@ -164,7 +163,7 @@ public final class Salvage implements AutoCloseable {
         for (EntryFile file : files.inUse()) {
             for (LedgerNote note : files.contents(file).notes()) {
                 if (note.forgotten()) {
-                    forgottenIn.put(note.ledgerId(), file.number());
+                    discardedIn.put(note.ledgerId(), file.number());
                 }
             }
         }
@@ -176,7 +175,7 @@ public final class Salvage implements AutoCloseable {
             if (!contents.complete()) {
                 incomplete.add(file.number());
             }
-            feed(files, file, contents);
+            copyToStore(files, file, contents);
             listener.onProgress(++done, inUse.size());
         }
         Map<JournalConfig, JournalPosition> damages = new LinkedHashMap<>();
@@ -202,74 +201,74 @@ public final class Salvage implements AutoCloseable {
 
     // ---- entry logs
 
-    private void feed(EntryLogFiles files, EntryFile file, FileContents contents) {
+    private void copyToStore(EntryLogFiles files, EntryFile file, FileContents contents) {
         from.await(() -> {
-            Promise<Void> room = from.loop().completed(null);
+            Promise<Void> capacity = from.loop().completed(null);
             for (LedgerNote note : contents.notes()) {
-                if (counts(note.ledgerId(), file)) {
-                    room = last(room, feed(note));
+                if (isCurrent(note.ledgerId(), file)) {
+                    capacity = latest(capacity, copyToStore(note));
                 }
             }
-            return room;
+            return capacity;
         });
-        files.eachBlock(file, contents, (runs, block) -> {
+        files.forEachBlock(file, contents, (runs, block) -> {
             if (block == null) {
                 for (EntryRun run : runs) {
-                    if (counts(run.ledgerId(), file)) {
+                    if (isCurrent(run.ledgerId(), file)) {
                         run.ids().forEach(damaged.computeIfAbsent(run.ledgerId(), none -> new TreeSet<>())::add);
                     }
                 }
                 return;
             }
             from.await(() -> {
-                Promise<Void> room = from.loop().completed(null);
+                Promise<Void> capacity = from.loop().completed(null);
                 for (EntryRun run : runs) {
-                    if (counts(run.ledgerId(), file)) {
-                        room = last(room, feed(run, block));
+                    if (isCurrent(run.ledgerId(), file)) {
+                        capacity = latest(capacity, copyToStore(run, block));
                     }
                 }
-                return room;
+                return capacity;
             });
         });
     }
 
     /** Returns whether the ledger's data in {@code file} is still valid, and was not discarded by a later entry log. */
-    private boolean counts(long ledgerId, EntryFile file) {
-        return forgottenIn.getOrDefault(ledgerId, 0L) <= file.number();
+    private boolean isCurrent(long ledgerId, EntryFile file) {
+        return discardedIn.getOrDefault(ledgerId, 0L) <= file.number();
     }
 
-    private @Nullable Promise<Void> feed(LedgerNote note) {
-        Promise<Void> room = null;
+    private @Nullable Promise<Void> copyToStore(LedgerNote note) {
+        Promise<Void> capacity = null;
         byte[] key = note.masterKey();
         if (key != null) {
-            room = replay.record(Kind.KEY, note.ledgerId(), -1, Unpooled.wrappedBuffer(key));
+            capacity = replay.record(Kind.KEY, note.ledgerId(), -1, Unpooled.wrappedBuffer(key));
         }
         if (note.fenced()) {
-            room = replay.record(Kind.FENCE, note.ledgerId(), -1, Unpooled.EMPTY_BUFFER);
+            capacity = replay.record(Kind.FENCE, note.ledgerId(), -1, Unpooled.EMPTY_BUFFER);
         }
         if (note.suspect() == LedgerNote.Suspicion.YES) {
-            room = replay.record(Kind.SUSPECT, note.ledgerId(), -1, Unpooled.EMPTY_BUFFER);
+            capacity = replay.record(Kind.SUSPECT, note.ledgerId(), -1, Unpooled.EMPTY_BUFFER);
         }
         byte[] lac = note.explicitLac();
-        return lac == null ? room : replay.record(Kind.LAC, note.ledgerId(), -1, Unpooled.wrappedBuffer(lac));
+        return lac == null ? capacity : replay.record(Kind.LAC, note.ledgerId(), -1, Unpooled.wrappedBuffer(lac));
     }
 
-    private @Nullable Promise<Void> feed(EntryRun run, ByteBuf block) {
-        Promise<Void> room = null;
+    private @Nullable Promise<Void> copyToStore(EntryRun run, ByteBuf block) {
+        Promise<Void> capacity = null;
         int at = run.position();
         for (int i = 0; i < run.ids().count(); i++) {
             int length = EntryLogFormat.recordLength(block, at);
             ByteBuf entry = block.retainedSlice(at + EntryLogFormat.RECORD_HEADER_BYTES, length);
-            room = replay.record(Kind.ENTRY, run.ledgerId(), EntryLogFormat.recordEntry(block, at), entry);
+            capacity = replay.record(Kind.ENTRY, run.ledgerId(), EntryLogFormat.recordEntry(block, at), entry);
             at += EntryLogFormat.RECORD_HEADER_BYTES + length;
         }
-        return room;
+        return capacity;
     }
 
     /**
      * Returns the store's most recent back-pressure promise: {@code now} if there is one, and {@code before} otherwise.
      */
-    private static Promise<Void> last(Promise<Void> before, @Nullable Promise<Void> now) {
+    private static Promise<Void> latest(Promise<Void> before, @Nullable Promise<Void> now) {
         return now == null ? before : now;
     }
 
@@ -316,12 +315,12 @@ public final class Salvage implements AutoCloseable {
 
     /** Returns the entries that are in damaged blocks or in the old index, but not in the new index. */
     private Map<Long, EntryIdRanges> lost() {
-        TreeMap<Long, TreeSet<Long>> had = new TreeMap<>(damaged);
-        Path folder = from.config().layout().index();
-        if (Files.exists(folder)) {
-            try (StoppedIndex old = StoppedIndex.open(folder)) {
+        TreeMap<Long, TreeSet<Long>> candidates = new TreeMap<>(damaged);
+        Path oldIndex = from.config().layout().index();
+        if (Files.exists(oldIndex)) {
+            try (StoppedIndex old = StoppedIndex.open(oldIndex)) {
                 for (long ledger : old.ledgers()) {
-                    TreeSet<Long> ids = had.computeIfAbsent(ledger, none -> new TreeSet<>());
+                    TreeSet<Long> ids = candidates.computeIfAbsent(ledger, none -> new TreeSet<>());
                     long[] now = index.entries(ledger);
                     for (long id : old.index().entries(ledger)) {
                         if (Arrays.binarySearch(now, id) < 0) {
@@ -329,9 +328,9 @@ public final class Salvage implements AutoCloseable {
                         }
                     }
                 }
-                long unsure = old.index().lastIncomplete();
+                long incompleteFile = old.index().lastIncomplete();
                 for (long file : old.index().files()) {
-                    if (file != unsure) {
+                    if (file != incompleteFile) {
                         // The old index lists all entries of this file.
                         incomplete.remove(file);
                     }
@@ -341,11 +340,11 @@ public final class Salvage implements AutoCloseable {
             }
         }
         if (!incomplete.isEmpty()) {
-            doubts.add(
-                    "the contents of the damaged entry logs %s are not fully known from their footers or the index".formatted(incomplete));
+            doubts.add("the contents of the damaged entry logs %s are not fully known from their footers or the index"
+                    .formatted(incomplete));
         }
         TreeMap<Long, EntryIdRanges> lost = new TreeMap<>();
-        had.forEach((ledger, ids) -> {
+        candidates.forEach((ledger, ids) -> {
             long[] now = index.entries(ledger);
             // An entry is not lost if another entry log or the journal had a second copy.
             ids.removeIf(id -> Arrays.binarySearch(now, id) >= 0);

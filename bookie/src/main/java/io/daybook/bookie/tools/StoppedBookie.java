@@ -45,7 +45,7 @@ public final class StoppedBookie implements AutoCloseable {
     }
 
     /** Opens the directories without checking or locking them, for files that can be read while the bookie runs. */
-    public static StoppedBookie evenRunning(BookieConfig config) {
+    public static StoppedBookie openUnlocked(BookieConfig config) {
         return new StoppedBookie(config);
     }
 
@@ -62,7 +62,7 @@ public final class StoppedBookie implements AutoCloseable {
                         "there is no directory %s; specify the bookie's directories with --journal and --data, or its configuration with --config"
                                 .formatted(directory));
             }
-            IOException problem = unreadable(directory);
+            IOException problem = listingError(directory);
             if (problem != null) {
                 throw new UnusableDirectoryException(
                         Reason.UNREADABLE,
@@ -71,11 +71,11 @@ public final class StoppedBookie implements AutoCloseable {
                         problem);
             }
         }
-        return openRest(config);
+        return openRemaining(config);
     }
 
     /** Opens and locks the directories like {@link #open}, but tolerates missing and unreadable ones. */
-    public static StoppedBookie openRest(BookieConfig config) throws IOException {
+    public static StoppedBookie openRemaining(BookieConfig config) throws IOException {
         BookKeeperDirectories.first(config.layout().all()).ifPresent(stock -> {
             throw new UnusableDirectoryException(
                     Reason.BOOKKEEPER_DATA,
@@ -84,7 +84,7 @@ public final class StoppedBookie implements AutoCloseable {
         StoppedBookie stopped = new StoppedBookie(config);
         try {
             for (Path directory : stopped.layout.all()) {
-                stopped.keepOut(directory);
+                stopped.lockShared(directory);
             }
             return stopped;
         } catch (IOException | UnusableDirectoryException inUse) {
@@ -93,17 +93,17 @@ public final class StoppedBookie implements AutoCloseable {
         }
     }
 
-    private static List<Path> readable(List<Path> several) {
-        List<Path> rest = several.stream()
-                .filter(directory -> unreadable(directory) == null)
+    private static List<Path> readable(List<Path> directories) {
+        List<Path> remaining = directories.stream()
+                .filter(directory -> listingError(directory) == null)
                 .toList();
-        return rest.isEmpty() ? several : rest;
+        return remaining.isEmpty() ? directories : remaining;
     }
 
     /** Returns the error from listing {@code directory}, or null if the directory is readable or does not exist. */
-    public static @Nullable IOException unreadable(Path directory) {
-        for (Path folder : List.of(directory, directory.resolve("current"))) {
-            try (Stream<Path> names = Files.list(folder)) {
+    public static @Nullable IOException listingError(Path directory) {
+        for (Path path : List.of(directory, directory.resolve("current"))) {
+            try (Stream<Path> names = Files.list(path)) {
                 names.forEach(name -> {});
             } catch (NoSuchFileException missing) {
                 return null;
@@ -117,7 +117,7 @@ public final class StoppedBookie implements AutoCloseable {
     }
 
     /** Takes a shared lock on the directory. This fails if a running bookie holds its exclusive lock. */
-    private void keepOut(Path directory) throws IOException {
+    private void lockShared(Path directory) throws IOException {
         Path file = Layout.lock(directory);
         if (!Files.exists(file)) {
             // Without a lock file, no bookie has run in this directory since it was copied.
@@ -128,7 +128,7 @@ public final class StoppedBookie implements AutoCloseable {
         boolean free;
         try {
             free = channel.tryLock(0, Long.MAX_VALUE, true) != null;
-        } catch (OverlappingFileLockException ofThisProcess) {
+        } catch (OverlappingFileLockException heldByThisProcess) {
             free = false;
         }
         if (!free) {

@@ -87,7 +87,9 @@ public final class AccessCommand extends CommandGroup {
 
         private static CommandFailure exists(Path file, @Nullable Throwable cause) {
             return new CommandFailure(
-                    ExitCode.CONFLICT, "%s already exists; choose another file name, or remove the file".formatted(file), cause);
+                    ExitCode.CONFLICT,
+                    "%s already exists; choose another file name, or remove the file".formatted(file),
+                    cause);
         }
 
         private static void write(Path file, String text, String mode) {
@@ -102,8 +104,8 @@ public final class AccessCommand extends CommandGroup {
                         file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes)) {
                     out.write(StandardCharsets.US_ASCII.encode(text));
                 }
-            } catch (FileAlreadyExistsException there) {
-                throw exists(file, there);
+            } catch (FileAlreadyExistsException existing) {
+                throw exists(file, existing);
             } catch (IOException e) {
                 throw new CommandFailure(ExitCode.FAILED, "cannot write %s: %s".formatted(file, FileReason.of(e)), e);
             }
@@ -112,13 +114,18 @@ public final class AccessCommand extends CommandGroup {
 
     @Command(
             name = "token",
-            description = "Prints a signed token (JWT) for a principal. The token's id, which 'access revoke' needs, goes to standard error.",
+            description =
+                    "Prints a signed token (JWT) for a principal. The token's id, which 'access revoke' needs, goes to standard error.",
             footer = {"", "Example: daybook access token alice --key tokens.key --for 1h > alice.token"})
     static final class Issue implements Callable<Integer> {
         @Parameters(index = "0", paramLabel = "PRINCIPAL", description = "the subject of the token")
         private String principal = "";
 
-        @Option(names = "--key", required = true, paramLabel = "FILE", description = "file with the private key or the shared secret")
+        @Option(
+                names = "--key",
+                required = true,
+                paramLabel = "FILE",
+                description = "file with the private key or the shared secret")
         private Path key = Path.of("");
 
         @Option(
@@ -126,7 +133,7 @@ public final class AccessCommand extends CommandGroup {
                 defaultValue = "1h",
                 paramLabel = "TIME",
                 description = "how long the token is valid (default: ${DEFAULT-VALUE})")
-        private Duration life = Duration.ofHours(1);
+        private Duration lifetime = Duration.ofHours(1);
 
         @Option(
                 names = "--audience",
@@ -151,29 +158,30 @@ public final class AccessCommand extends CommandGroup {
             Token token;
             Secret text;
             try {
-                token = new Token(id, principal, audience, now, now + life.toMillis());
+                token = new Token(id, principal, audience, now, now + lifetime.toMillis());
                 text = token.signed(KeyFiles.signingKey(key), issuer.isEmpty() ? Map.of() : Map.of("iss", issuer));
-            } catch (IllegalArgumentException refused) {
-                throw new CommandFailure(ExitCode.USAGE, String.valueOf(refused.getMessage()), refused);
+            } catch (IllegalArgumentException invalid) {
+                throw new CommandFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
             }
-            String ends = Instant.ofEpochSecond(token.expiresMillis() / 1_000).toString();
+            String expiry = Instant.ofEpochSecond(token.expiresMillis() / 1_000).toString();
             if (output.json()) {
                 Map<String, Object> line = new LinkedHashMap<>();
                 line.put("token", text.reveal());
                 line.put("id", id);
                 line.put("principal", principal);
-                line.put("ends", ends);
+                line.put("ends", expiry);
                 System.out.println(JsonOutput.line(line));
             } else {
                 System.out.println(text.reveal());
-                System.err.println("token %s is valid for %s, until %s".formatted(id, Durations.format(life), ends));
+                System.err.println(
+                        "token %s is valid for %s, until %s".formatted(id, Durations.format(lifetime), expiry));
             }
             return ExitCode.OK;
         }
     }
 
     /** Base class of the commands that read or change the access rules of a namespace, and then print them. */
-    abstract static class OnRules extends ConnectedCommand {
+    abstract static class RulesCommand extends ConnectedCommand {
         @Mixin
         private final NamespaceOptions namespace = new NamespaceOptions();
 
@@ -194,7 +202,7 @@ public final class AccessCommand extends CommandGroup {
         private void print(StreamRules rules) {
             Table table = new Table("principal", "streams", "permissions");
             for (Rule rule : rules.rules()) {
-                table.row(rule.principal(), rule.prefix().isEmpty() ? "all" : rule.prefix(), words(rule));
+                table.row(rule.principal(), rule.prefix().isEmpty() ? "all" : rule.prefix(), permissionList(rule));
             }
             for (Revoked each : rules.revoked()) {
                 String until = Instant.ofEpochMilli(each.millis()).toString();
@@ -206,7 +214,7 @@ public final class AccessCommand extends CommandGroup {
             table.print(System.out, output.json());
         }
 
-        private static String words(Rule rule) {
+        private static String permissionList(Rule rule) {
             return Arrays.stream(Permission.values())
                     .filter(rule.permissions()::contains)
                     .map(Permission::word)
@@ -218,7 +226,7 @@ public final class AccessCommand extends CommandGroup {
             name = "list",
             description = "Lists the rules and revocations. Anything that no rule permits is denied.",
             footer = {"", "Example: daybook access list -o json"})
-    static final class ListAll extends OnRules {
+    static final class ListAll extends RulesCommand {
         @Override
         StreamRules run(AccessStore store) {
             return store.read().join();
@@ -226,7 +234,7 @@ public final class AccessCommand extends CommandGroup {
     }
 
     /** Base class of the commands that change one rule. */
-    abstract static class OnRule extends OnRules {
+    abstract static class SingleRuleCommand extends RulesCommand {
         @Parameters(
                 index = "0",
                 paramLabel = "PRINCIPAL",
@@ -236,7 +244,8 @@ public final class AccessCommand extends CommandGroup {
         @Option(
                 names = "--streams",
                 paramLabel = "NAME",
-                description = "apply the rule to this stream and the streams below it, such as orders and orders/eu (default: all streams)")
+                description =
+                        "apply the rule to this stream and the streams below it, such as orders and orders/eu (default: all streams)")
         private String prefix = "";
 
         @Option(
@@ -261,7 +270,7 @@ public final class AccessCommand extends CommandGroup {
             name = "allow",
             description = "Grants permissions to a principal.",
             footer = {"", "Example: daybook access allow alice --streams orders --to append,read"})
-    static final class Allow extends OnRule {
+    static final class Allow extends SingleRuleCommand {
         @Override
         StreamRules run(AccessStore store) {
             return store.allow(rule()).join();
@@ -273,21 +282,21 @@ public final class AccessCommand extends CommandGroup {
             description =
                     "Removes permissions from the rule for this principal and these streams. The change takes effect within seconds, also on open sessions.",
             footer = {"", "Example: daybook access deny alice --streams orders --to append"})
-    static final class Deny extends OnRule {
+    static final class Deny extends SingleRuleCommand {
         @Override
         StreamRules run(AccessStore store) {
-            Rule less = rule();
+            Rule removed = rule();
             if (store.read().join().rules().stream()
-                    .noneMatch(rule -> rule.principal().equals(less.principal())
-                            && rule.prefix().equals(less.prefix()))) {
+                    .noneMatch(rule -> rule.principal().equals(removed.principal())
+                            && rule.prefix().equals(removed.prefix()))) {
                 throw new CommandFailure(
                         ExitCode.NOT_FOUND,
                         "there is no rule for principal %s and %s; see 'daybook access list'"
                                 .formatted(
-                                        less.principal(),
-                                        less.prefix().isEmpty() ? "all streams" : "streams " + less.prefix()));
+                                        removed.principal(),
+                                        removed.prefix().isEmpty() ? "all streams" : "streams " + removed.prefix()));
             }
-            return store.deny(less).join();
+            return store.deny(removed).join();
         }
     }
 
@@ -295,12 +304,12 @@ public final class AccessCommand extends CommandGroup {
             name = "revoke",
             description = "Revokes tokens. The revocation takes effect within seconds, also on open sessions.",
             footer = {"", "Example: daybook access revoke --principal alice"})
-    static final class Revoke extends OnRules {
+    static final class Revoke extends RulesCommand {
         @ArgGroup(multiplicity = "1")
-        private Which which = new Which();
+        private Selection selection = new Selection();
 
         /** The tokens to revoke. Exactly one of the options is given. */
-        static final class Which {
+        static final class Selection {
             @Option(names = "--token", paramLabel = "ID", description = "revoke the token with this id")
             private @Nullable String token;
 
@@ -314,19 +323,20 @@ public final class AccessCommand extends CommandGroup {
         @Override
         protected void check() {
             super.check();
-            if (which.token != null && which.token.isBlank() || which.principal != null && which.principal.isBlank()) {
+            if (selection.token != null && selection.token.isBlank()
+                    || selection.principal != null && selection.principal.isBlank()) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "%s is empty; specify what to revoke"
-                                .formatted(which.token == null ? "--principal" : "--token"));
+                                .formatted(selection.token == null ? "--principal" : "--token"));
             }
         }
 
         @Override
         StreamRules run(AccessStore store) {
             return store.revoke(new Revoked(
-                            which.token == null ? "" : which.token,
-                            which.principal == null ? "" : which.principal,
+                            selection.token == null ? "" : selection.token,
+                            selection.principal == null ? "" : selection.principal,
                             SystemClock.INSTANCE.millis()))
                     .join();
         }

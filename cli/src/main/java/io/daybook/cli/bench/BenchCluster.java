@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * @param servers the server processes, as far as they are known
  * @param directory the data directory of a temporary cluster, or null for an existing cluster
  */
-record BenchCluster(String uri, Servers servers, @Nullable Path folder) implements AutoCloseable {
+record BenchCluster(String uri, Servers servers, @Nullable Path directory) implements AutoCloseable {
     private static final int BOOKIES_MIN = 3;
     // Each bookie is a separate JVM.
     private static final int BOOKIES_MAX = 20;
     // With less free space than this, a bookie may start in read-only mode.
-    private static final DataSize ROOM_MIN = DataSize.gibibytes(1);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final DataSize FREE_SPACE_MIN = DataSize.gibibytes(1);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
 
     /**
      * Returns the cluster at {@code uri}. If {@code uri} is null, starts a temporary cluster in a new directory under
@@ -55,22 +55,21 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
             return new BenchCluster(uri, servers, null);
         }
         int bookies = bookies(replication);
-        checkRoom(parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent, replication, volume);
-        Path folder = parent == null
+        checkFreeSpace(parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent, replication, volume);
+        Path directory = parent == null
                 ? Files.createTempDirectory("daybook-bench-")
                 : Files.createTempDirectory(parent, "daybook-bench-");
-        System.err.println(
-                "starting a temporary cluster of %d bookie processes in %s".formatted(bookies, folder));
-        LocalCluster cluster = new LocalCluster(folder, ProgramInfo.MAIN_CLASS, bookies);
-        Threads.onExit(() -> giveUp(cluster));
+        System.err.println("starting a temporary cluster of %d bookie processes in %s".formatted(bookies, directory));
+        LocalCluster cluster = new LocalCluster(directory, ProgramInfo.MAIN_CLASS, bookies);
+        Threads.onExit(() -> abortOnExit(cluster));
         boolean started = false;
         try {
             cluster.start(Connection::init);
             started = true;
-            return new BenchCluster(cluster.uri(), cluster, folder);
+            return new BenchCluster(cluster.uri(), cluster, directory);
         } finally {
             if (!started) {
-                end(cluster, folder);
+                stopAndDelete(cluster, directory);
             }
         }
     }
@@ -86,17 +85,17 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
         return Math.max(BOOKIES_MIN, replication.ensemble());
     }
 
-    private static void checkRoom(Path parent, Replication replication, long volume) throws IOException {
-        long room = Files.getFileStore(parent).getUsableSpace();
-        double wanted = ROOM_MIN.bytes() + (double) volume * replication.writeQuorum();
-        if (room < wanted) {
+    private static void checkFreeSpace(Path parent, Replication replication, long volume) throws IOException {
+        long freeBytes = Files.getFileStore(parent).getUsableSpace();
+        double neededBytes = FREE_SPACE_MIN.bytes() + (double) volume * replication.writeQuorum();
+        if (freeBytes < neededBytes) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "the temporary cluster needs %,.0f MB for this benchmark, but the disk of %s has only %,d MB free; choose a directory on another disk with --data%s"
                             .formatted(
-                                    Math.ceil(wanted / 1e6),
+                                    Math.ceil(neededBytes / 1e6),
                                     parent,
-                                    room / 1_000_000,
+                                    freeBytes / 1_000_000,
                                     volume > 0 ? ", or use a smaller --volume" : ""));
         }
     }
@@ -105,37 +104,37 @@ record BenchCluster(String uri, Servers servers, @Nullable Path folder) implemen
      * Shutdown hook. Waits for the cluster to be closed, because the workload and its client may need the servers until
      * they have stopped.
      */
-    private static void giveUp(LocalCluster cluster) {
+    private static void abortOnExit(LocalCluster cluster) {
         try {
             cluster.giveUp();
-            cluster.awaitClosed(PATIENCE);
+            cluster.awaitClosed(SHUTDOWN_TIMEOUT);
         } catch (InterruptedException e) {
             System.err.println("daybook: interrupted during shutdown; exiting anyway");
         }
     }
 
-    boolean throwAway() {
-        return folder != null;
+    boolean isTemporary() {
+        return directory != null;
     }
 
     /** Returns a short description of the cluster for the report. */
-    String words() {
-        return throwAway() ? "temporary, %d bookies".formatted(servers.pids().size()) : uri;
+    String description() {
+        return isTemporary() ? "temporary, %d bookies".formatted(servers.pids().size()) : uri;
     }
 
     @Override
     public void close() {
-        end(servers, folder);
+        stopAndDelete(servers, directory);
     }
 
-    private static void end(Servers servers, @Nullable Path folder) {
+    private static void stopAndDelete(Servers servers, @Nullable Path directory) {
         servers.close();
-        if (folder != null) {
+        if (directory != null) {
             try {
-                FileTrees.delete(folder);
+                FileTrees.delete(directory);
             } catch (IOException e) {
                 System.err.println(
-                        "daybook: cannot remove %s (%s); remove it manually".formatted(folder, FileReason.of(e)));
+                        "daybook: cannot remove %s (%s); remove it manually".formatted(directory, FileReason.of(e)));
             }
         }
     }

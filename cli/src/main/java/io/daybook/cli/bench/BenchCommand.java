@@ -74,7 +74,8 @@ public final class BenchCommand extends CommandGroup {
 
     @Command(
             name = "write",
-            description = "Measures append throughput and latency. Afterwards it reads back and verifies all acknowledged appends.",
+            description =
+                    "Measures append throughput and latency. Afterwards it reads back and verifies all acknowledged appends.",
             footer = {"", "Example: daybook bench write --size 1KiB --window 1000 --html write.html"})
     static final class Write extends Timed {
         @ArgGroup
@@ -93,7 +94,8 @@ public final class BenchCommand extends CommandGroup {
 
     @Command(
             name = "read",
-            description = "Measures read throughput. It writes a volume of data, restarts the servers of a temporary cluster, and reads the data back.",
+            description =
+                    "Measures read throughput. It writes a volume of data, restarts the servers of a temporary cluster, and reads the data back.",
             footer = {"", "Example: daybook bench read --volume 2GiB --size 16KiB"})
     static final class Read extends BenchLoad {
         @Option(
@@ -106,7 +108,8 @@ public final class BenchCommand extends CommandGroup {
         @Option(
                 names = "--window",
                 paramLabel = "N",
-                description = "number of appends in flight while the data is written (default: 1000, or the client's limit if that is lower)")
+                description =
+                        "number of appends in flight while the data is written (default: 1000, or the client's limit if that is lower)")
         private @Nullable Integer window;
 
         @Option(
@@ -165,7 +168,8 @@ public final class BenchCommand extends CommandGroup {
                 names = "--volume",
                 paramLabel = "SIZE",
                 defaultValue = "512MiB",
-                description = "amount of data that is written first and then read repeatedly (default: ${DEFAULT-VALUE})")
+                description =
+                        "amount of data that is written first and then read repeatedly (default: ${DEFAULT-VALUE})")
         private DataSize volume = DataSize.mebibytes(512);
 
         @Override
@@ -181,7 +185,8 @@ public final class BenchCommand extends CommandGroup {
 
     @Command(
             name = "recovery",
-            description = "Measures ledger recovery. It recovers, one at a time, ledgers whose writers were abandoned with appends in flight.",
+            description =
+                    "Measures ledger recovery. It recovers, one at a time, ledgers whose writers were abandoned with appends in flight.",
             footer = {"", "Example: daybook bench recovery --ledgers 200"})
     static final class Recovery extends BenchLoad {
         @Override
@@ -190,7 +195,7 @@ public final class BenchCommand extends CommandGroup {
         }
 
         @Override
-        int logsUnlessGiven() {
+        int defaultLogCount() {
             return 100;
         }
 

@@ -53,14 +53,20 @@ final class BenchCommit implements Callable<Integer> {
             description = "also measure through this proxy of the cluster")
     private @Nullable String proxy;
 
-    @Option(names = "--commits", paramLabel = "N", description = "number of commits or writes per measurement (default: 5000)")
+    @Option(
+            names = "--commits",
+            paramLabel = "N",
+            description = "number of commits or writes per measurement (default: 5000)")
     private int commits = 5_000;
 
-    @Option(names = "--rounds", paramLabel = "N", description = "number of measured rounds, after two warm-up rounds (default: 5)")
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            description = "number of measured rounds, after two warm-up rounds (default: 5)")
     private int rounds = 5;
 
     /** One measurement, which returns its rate in operations per second. */
-    private interface Turn {
+    private interface Measurement {
         double run() throws IOException, InterruptedException;
     }
 
@@ -77,52 +83,55 @@ final class BenchCommit implements Callable<Integer> {
                         new BareZooKeeper(MetadataUri.parse(uri).connectString());
                 Daybook direct = Daybook.of(connection.namespace(NamespaceOptions.DEFAULT_ROOT, "bench"));
                 CommitLoop directLoop = CommitLoop.create(direct, stream, commits)) {
-            Map<String, Turn> turns = new LinkedHashMap<>();
-            turns.put("zookeeper", () -> zooKeeper.writesPerSecond(commits));
-            turns.put("direct", directLoop::commitsPerSecond);
+            Map<String, Measurement> measurements = new LinkedHashMap<>();
+            measurements.put("zookeeper", () -> zooKeeper.writesPerSecond(commits));
+            measurements.put("direct", directLoop::commitsPerSecond);
             if (proxy == null) {
-                measure(turns);
+                measure(measurements);
                 return ExitCode.OK;
             }
             try (Daybook proxied = Daybook.of(CommandFailure.checkUsage(
                                     () -> ProxyClient.connect("daybook://" + proxy, settings.proxies()))
                             .join());
                     CommitLoop proxiedLoop = CommitLoop.create(proxied, stream + "-proxy", commits)) {
-                turns.put("proxy", proxiedLoop::commitsPerSecond);
-                measure(turns);
+                measurements.put("proxy", proxiedLoop::commitsPerSecond);
+                measure(measurements);
             }
         }
         return ExitCode.OK;
     }
 
-    private void measure(Map<String, Turn> turns) throws IOException, InterruptedException {
+    private void measure(Map<String, Measurement> measurements) throws IOException, InterruptedException {
         for (int i = 0; i < WARMUP_ROUNDS; i++) {
-            runRound("warm-up", turns);
+            runRound("warm-up", measurements);
         }
         List<double[]> measured = new ArrayList<>();
         for (int i = 1; i <= rounds; i++) {
-            measured.add(runRound("round " + i, turns));
+            measured.add(runRound("round " + i, measurements));
         }
-        List<String> names = List.copyOf(turns.keySet());
+        List<String> names = List.copyOf(measurements.keySet());
         Table table = new Table("path", "perSecond", "ratio");
         for (int i = 0; i < names.size(); i++) {
-            int turn = i;
-            double rate = median(measured.stream().map(round -> round[turn]).toList());
-            double ratio = median(
-                    measured.stream().map(round -> round[turn] / round[0]).toList());
-            table.row(names.get(turn), Math.round(rate), Math.round(100 * ratio) / 100.0);
+            int measurement = i;
+            double rate =
+                    median(measured.stream().map(round -> round[measurement]).toList());
+            double ratio = median(measured.stream()
+                    .map(round -> round[measurement] / round[0])
+                    .toList());
+            table.row(names.get(measurement), Math.round(rate), Math.round(100 * ratio) / 100.0);
         }
         table.print(System.out, output.json());
     }
 
     /** Runs each measurement once and returns the rates. The first rate is the baseline. */
-    private static double[] runRound(String label, Map<String, Turn> turns) throws IOException, InterruptedException {
-        double[] rates = new double[turns.size()];
+    private static double[] runRound(String label, Map<String, Measurement> measurements)
+            throws IOException, InterruptedException {
+        double[] rates = new double[measurements.size()];
         StringBuilder progress = new StringBuilder(label + ":");
         int i = 0;
-        for (Map.Entry<String, Turn> turn : turns.entrySet()) {
-            rates[i] = turn.getValue().run();
-            progress.append(" %s %.0f/s".formatted(turn.getKey(), rates[i++]));
+        for (Map.Entry<String, Measurement> measurement : measurements.entrySet()) {
+            rates[i] = measurement.getValue().run();
+            progress.append(" %s %.0f/s".formatted(measurement.getKey(), rates[i++]));
         }
         System.err.println(progress);
         return rates;

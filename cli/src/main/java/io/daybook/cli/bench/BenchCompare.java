@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "          daybook bench compare --rate half --warmup 30s"
         })
 final class BenchCompare implements Callable<Integer> {
-    private static final int WINDOW = 1000;
+    private static final int DEFAULT_WINDOW = 1000;
 
     @Mixin
     private final OutputOptions output = new OutputOptions();
@@ -72,7 +72,8 @@ final class BenchCompare implements Callable<Integer> {
     @Option(
             names = "--stock-class-path",
             paramLabel = "PATH",
-            description = "class path of another BookKeeper release, with its dependencies, such as '/opt/bookkeeper/lib/*'")
+            description =
+                    "class path of another BookKeeper release, with its dependencies, such as '/opt/bookkeeper/lib/*'")
     private @Nullable String stockClassPath;
 
     @Option(
@@ -110,12 +111,12 @@ final class BenchCompare implements Callable<Integer> {
         StockRelease release = release();
         load.checkData();
         Comparison comparison = new Comparison();
-        try (ShutdownSignal ending = new ShutdownSignal()) {
-            ComparisonRunner sides = new ComparisonRunner(
-                    plan, half(), load, client, release, stockSettings, stockClientSettings, ending);
+        try (ShutdownSignal shutdown = new ShutdownSignal()) {
+            ComparisonRunner runner = new ComparisonRunner(
+                    plan, isHalfRate(), load, client, release, stockSettings, stockClientSettings, shutdown);
             for (int rep = 1; rep <= reps; rep++) {
-                Map<String, Object> ours = told(rep, sides.ours(rep));
-                Map<String, Object> theirs = told(rep, sides.theirs(rep));
+                Map<String, Object> ours = reportRun(rep, runner.runDaybook(rep));
+                Map<String, Object> theirs = reportRun(rep, runner.runBookKeeper(rep));
                 comparison.add(ours, theirs);
             }
         }
@@ -130,27 +131,30 @@ final class BenchCompare implements Callable<Integer> {
         DataSize size = load.size();
         if (size.bytes() > 1 << 20) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "--size %s exceeds 1MiB, the largest size that both clients accept".formatted(size));
+                    ExitCode.USAGE,
+                    "--size %s exceeds 1MiB, the largest size that both clients accept".formatted(size));
         }
-        double rate = half() ? 0 : rate();
-        long fits = LedgerLoad.inFlightMax(client.read().client(), ledgers, Math.max(1, size.bytes()));
-        long window = pace.window != null ? pace.window : rate > 0 ? fits : Math.min(fits, Math.max(ledgers, WINDOW));
-        if (window > fits) {
+        double rate = isHalfRate() ? 0 : rate();
+        long windowMax = LedgerLoad.inFlightMax(client.read().client(), ledgers, Math.max(1, size.bytes()));
+        long window = pace.window != null
+                ? pace.window
+                : rate > 0 ? windowMax : Math.min(windowMax, Math.max(ledgers, DEFAULT_WINDOW));
+        if (window > windowMax) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "--window %,d is more appends of %s than the Daybook client keeps in flight for %d ledgers; use at most %,d"
-                            .formatted(window, size, ledgers, fits));
+                            .formatted(window, size, ledgers, windowMax));
         }
         try {
             return new LoadPlan(
                     (int) size.bytes(), (int) window, rate, ledgers, Long.MAX_VALUE, times.warmup(), times.duration());
-        } catch (IllegalArgumentException refused) {
-            throw new CommandFailure(ExitCode.USAGE, String.valueOf(refused.getMessage()), refused);
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
         }
     }
 
     /** Returns whether each system is measured at half of its own maximum rate. */
-    private boolean half() {
+    private boolean isHalfRate() {
         return "half".equals(pace.rate);
     }
 
@@ -162,7 +166,7 @@ final class BenchCompare implements Callable<Integer> {
         double rate;
         try {
             rate = Double.parseDouble(pace.rate);
-        } catch (NumberFormatException word) {
+        } catch (NumberFormatException notANumber) {
             rate = 0;
         }
         if (!(rate > 0)) {
@@ -186,15 +190,15 @@ final class BenchCompare implements Callable<Integer> {
         }
         try {
             return StockRelease.on(path);
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException notFound) {
             throw new CommandFailure(
                     stockClassPath == null ? ExitCode.FAILED : ExitCode.USAGE,
-                    none.getMessage() + "; specify a BookKeeper release with --stock-class-path",
-                    none);
+                    notFound.getMessage() + "; specify a BookKeeper release with --stock-class-path",
+                    notFound);
         }
     }
 
-    private Map<String, Object> told(int rep, Map<String, Object> figures) {
+    private Map<String, Object> reportRun(int rep, Map<String, Object> figures) {
         figures.put("rep", rep);
         if (output.json()) {
             System.out.println(JsonOutput.line(figures));
@@ -203,7 +207,7 @@ final class BenchCompare implements Callable<Integer> {
     }
 
     private void print(Comparison comparison, LoadPlan plan, StockRelease release) {
-        String name = plan.caseName("ledger", "write") + (half() ? "/half" : "");
+        String name = plan.caseName("ledger", "write") + (isHalfRate() ? "/half" : "");
         if (output.json()) {
             Map<String, Object> line = new LinkedHashMap<>();
             line.put("case", name);

@@ -46,9 +46,9 @@ import picocli.CommandLine.Spec;
  * prints the report, and deletes the data that was written.
  */
 abstract class BenchLoad implements Callable<Integer> {
-    private static final int WINDOW = 1000;
+    private static final int DEFAULT_WINDOW = 1000;
     // More bytes in flight than this would only wait in the stream writers' queues.
-    private static final long BYTES_OF_STREAMS = 512 << 20;
+    private static final long STREAM_BYTES_IN_FLIGHT_MAX = 512 << 20;
     private static final long SEED = 1;
 
     /** What the benchmark appends to. */
@@ -80,9 +80,7 @@ abstract class BenchLoad implements Callable<Integer> {
             description = "'ledger' appends entries to ledgers, 'stream' appends records to streams (default: ledger)")
     private Target target = Target.LEDGER;
 
-    @Option(
-            names = "--local",
-            description = "start a temporary cluster even if another cluster is available")
+    @Option(names = "--local", description = "start a temporary cluster even if another cluster is available")
     private boolean local;
 
     @Option(
@@ -91,24 +89,31 @@ abstract class BenchLoad implements Callable<Integer> {
             description = "number of ledgers or streams (default: 1, or 100 for 'bench recovery')")
     private @Nullable Integer logs;
 
-    @Option(names = "--numbered", description = "make stream appends idempotent by giving them producer sequence numbers")
+    @Option(
+            names = "--numbered",
+            description = "make stream appends idempotent by giving them producer sequence numbers")
     private boolean numbered;
 
     @Option(
             names = "--proxy",
             paramLabel = "HOST:PORT",
             converter = ProxyAddressConverter.class,
-            description = "repeat the benchmark through this proxy of the cluster, for comparison; requires --target stream")
+            description =
+                    "repeat the benchmark through this proxy of the cluster, for comparison; requires --target stream")
     private @Nullable String proxy;
 
-    @Option(names = "--html", paramLabel = "FILE", description = "also write the result to this file as a self-contained HTML page")
+    @Option(
+            names = "--html",
+            paramLabel = "FILE",
+            description = "also write the result to this file as a self-contained HTML page")
     private @Nullable Path html;
 
     @Option(
             names = "--server-pids",
             paramLabel = "PID,…",
             split = ",",
-            description = "ids of the local server processes of the --metadata cluster, to measure their resource usage")
+            description =
+                    "ids of the local server processes of the --metadata cluster, to measure their resource usage")
     private List<Long> serverPids = List.of();
 
     @Option(names = "--keep", description = "do not delete the benchmark's data from the cluster")
@@ -118,12 +123,12 @@ abstract class BenchLoad implements Callable<Integer> {
 
     abstract Workload workload();
 
-    int logsUnlessGiven() {
+    int defaultLogCount() {
         return 1;
     }
 
     int logs() {
-        return logs == null ? logsUnlessGiven() : logs;
+        return logs == null ? defaultLogCount() : logs;
     }
 
     /**
@@ -138,28 +143,29 @@ abstract class BenchLoad implements Callable<Integer> {
                     "a size of %s exceeds 4MiB, the maximum size of an append".formatted(size));
         }
         if (rate != null && !(rate > 0)) {
-            throw new IllegalArgumentException(
-                    "a rate of %s appends nothing; use a rate above 0".formatted(rate));
+            throw new IllegalArgumentException("a rate of %s appends nothing; use a rate above 0".formatted(rate));
         }
-        long fits = fits(Math.max(1, size.bytes()), Math.max(1, logs()));
-        if (window != null && window > fits) {
+        long windowMax = windowMax(Math.max(1, size.bytes()), Math.max(1, logs()));
+        if (window != null && window > windowMax) {
             throw new IllegalArgumentException(
                     "a window of %,d appends of %s is more than the client keeps in flight for %d %ss; use at most %,d, or raise --ledgers"
-                            .formatted(window, size, logs(), word(), fits));
+                            .formatted(window, size, logs(), targetName(), windowMax));
         }
-        long chosen = window != null ? window : rate != null ? fits : Math.min(fits, Math.max(WINDOW, logs()));
+        long chosen = window != null
+                ? window
+                : rate != null ? windowMax : Math.min(windowMax, Math.max(DEFAULT_WINDOW, logs()));
         return new LoadPlan(
                 (int) size.bytes(), (int) chosen, rate == null ? 0 : rate, logs(), volume, warmup, duration);
     }
 
-    private long fits(long bytes, long count) {
-        long most = target == Target.LEDGER
+    private long windowMax(long bytes, long count) {
+        long limit = target == Target.LEDGER
                 ? LedgerLoad.inFlightMax(client.read().client(), count, bytes)
-                : BYTES_OF_STREAMS / bytes;
-        return Math.max(1, Math.min(most, 1_000_000));
+                : STREAM_BYTES_IN_FLIGHT_MAX / bytes;
+        return Math.max(1, Math.min(limit, 1_000_000));
     }
 
-    private String word() {
+    private String targetName() {
         return target == Target.LEDGER ? "ledger" : "stream";
     }
 
@@ -168,21 +174,21 @@ abstract class BenchLoad implements Callable<Integer> {
         LoadPlan plan;
         try {
             plan = plan();
-        } catch (IllegalArgumentException refused) {
-            throw new CommandFailure(ExitCode.USAGE, String.valueOf(refused.getMessage()), refused);
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
         }
-        checkWhatIsNamed();
-        if (throwAway() && metadata.onCommandLine()) {
+        checkOptions();
+        if (wantsTemporaryCluster() && metadata.onCommandLine()) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "%s starts a temporary cluster, but --metadata selects an existing one; use only one of them"
                             .formatted(local ? "--local" : "--data"));
         }
-        try (ShutdownSignal ending = new ShutdownSignal()) {
+        try (ShutdownSignal shutdown = new ShutdownSignal()) {
             try {
-                return call(plan, ending);
+                return call(plan, shutdown);
             } catch (IOException | RuntimeException failure) {
-                if (ending.told()) {
+                if (shutdown.received()) {
                     // The signal has also stopped the servers, so the failure is only a consequence of it.
                     // Print the message here, because the process exits as soon as the shutdown signal is closed.
                     System.err.println("daybook: interrupted; there is no result");
@@ -193,22 +199,22 @@ abstract class BenchLoad implements Callable<Integer> {
         }
     }
 
-    private int call(LoadPlan plan, ShutdownSignal ending) throws IOException {
+    private int call(LoadPlan plan, ShutdownSignal shutdown) throws IOException {
         ClientOptions.Settings settings = client.read();
-        String uri = throwAway() ? null : metadata.find(settings.cluster());
+        String uri = wantsTemporaryCluster() ? null : metadata.find(settings.cluster());
         if (uri == null) {
-            refuseWhatNeedsARunningCluster();
+            rejectOptionsForExistingCluster();
         }
         long volume = plan.volume() == Long.MAX_VALUE ? 0 : plan.volume();
         try (BenchCluster cluster = BenchCluster.open(uri, serverPids, load.data(), load.replication(), volume);
-                BenchProgress watch = new BenchProgress(ending)) {
-            BenchReport report = run(plan, cluster, settings.client(), watch, null);
+                BenchProgress progress = new BenchProgress(shutdown)) {
+            BenchReport report = run(plan, cluster, settings.client(), progress, null);
             if (proxy != null) {
                 report.print(output.json());
-                report = run(plan, cluster, settings.client(), watch, proxy);
+                report = run(plan, cluster, settings.client(), progress, proxy);
             }
             // Remove the progress bar before the result is printed.
-            watch.close();
+            progress.close();
             report.print(output.json());
             List<String> ended = cluster.servers().ended();
             if (!ended.isEmpty()) {
@@ -222,13 +228,14 @@ abstract class BenchLoad implements Callable<Integer> {
             }
             String problem = report.result().problem();
             if (problem != null) {
-                throw new CommandFailure(ExitCode.PROBLEMS, "the data read back differs from the acknowledged appends: " + problem);
+                throw new CommandFailure(
+                        ExitCode.PROBLEMS, "the data read back differs from the acknowledged appends: " + problem);
             }
             return ExitCode.OK;
         }
     }
 
-    private void refuseWhatNeedsARunningCluster() {
+    private void rejectOptionsForExistingCluster() {
         String option = !serverPids.isEmpty() ? "--server-pids" : keep ? "--keep" : null;
         if (option != null) {
             throw new CommandFailure(
@@ -239,12 +246,12 @@ abstract class BenchLoad implements Callable<Integer> {
     }
 
     /** Returns whether the options ask for a temporary cluster. One is also started if no other cluster is found. */
-    private boolean throwAway() {
+    private boolean wantsTemporaryCluster() {
         return local || load.data() != null;
     }
 
-    private void checkWhatIsNamed() {
-        if (proxy != null && (target == Target.LEDGER || throwAway())) {
+    private void checkOptions() {
+        if (proxy != null && (target == Target.LEDGER || wantsTemporaryCluster())) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "--proxy applies only to streams of an existing cluster; add --target stream, and omit --local and --data");
@@ -253,8 +260,11 @@ abstract class BenchLoad implements Callable<Integer> {
             throw new CommandFailure(ExitCode.USAGE, "--numbered applies only to streams; add --target stream");
         }
         if (html != null) {
-            Path folder = html.toAbsolutePath().getParent();
-            if (folder == null || !Files.isDirectory(folder) || !Files.isWritable(folder) || Files.isDirectory(html)) {
+            Path directory = html.toAbsolutePath().getParent();
+            if (directory == null
+                    || !Files.isDirectory(directory)
+                    || !Files.isWritable(directory)
+                    || Files.isDirectory(html)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "--html %s cannot be written; choose a file in a writable directory".formatted(html));
@@ -264,7 +274,8 @@ abstract class BenchLoad implements Callable<Integer> {
         for (long pid : serverPids) {
             if (ProcessHandle.of(pid).isEmpty()) {
                 throw new CommandFailure(
-                        ExitCode.USAGE, "--server-pids contains %d, which is not a process on this machine".formatted(pid));
+                        ExitCode.USAGE,
+                        "--server-pids contains %d, which is not a process on this machine".formatted(pid));
             }
         }
     }
@@ -275,40 +286,46 @@ abstract class BenchLoad implements Callable<Integer> {
      * @param proxyAddress the proxy to write and read through, or null to connect directly
      */
     private BenchReport run(
-            LoadPlan plan, BenchCluster cluster, ClientConfig config, BenchProgress watch, @Nullable String through) {
+            LoadPlan plan,
+            BenchCluster cluster,
+            ClientConfig config,
+            BenchProgress progress,
+            @Nullable String proxyAddress) {
         try (Connection connection = Connection.open(cluster.uri(), config);
                 Connection other = Connection.open(cluster.uri(), config)) {
             if (target == Target.LEDGER) {
                 try (LoadTarget ledgers = new LedgerLoad(connection.ledgers(), other.ledgers(), load.replication())) {
-                    return run(ledgers, plan, cluster, watch);
+                    return run(ledgers, plan, cluster, progress);
                 }
             }
-            if (through != null) {
-                try (ProxyNamespace mine =
-                                ProxyNamespace.connect("daybook://" + through).join();
-                        LoadTarget streams = streams(connection, mine, mine, mine.loop(), "proxied-stream")) {
-                    return run(streams, plan, cluster, watch);
+            if (proxyAddress != null) {
+                try (ProxyNamespace namespace = ProxyNamespace.connect("daybook://" + proxyAddress)
+                                .join();
+                        LoadTarget streams =
+                                streams(connection, namespace, namespace, namespace.loop(), "proxied-stream")) {
+                    return run(streams, plan, cluster, progress);
                 }
             }
-            try (Namespace mine = connection.namespace("/daybook", "bench");
-                    Namespace theirs = other.namespace("/daybook", "bench");
-                    LoadTarget streams = streams(connection, mine, theirs, connection.loop(), "stream")) {
-                return run(streams, plan, cluster, watch);
+            try (Namespace namespace = connection.namespace("/daybook", "bench");
+                    Namespace otherNamespace = other.namespace("/daybook", "bench");
+                    LoadTarget streams = streams(connection, namespace, otherNamespace, connection.loop(), "stream")) {
+                return run(streams, plan, cluster, progress);
             }
         }
     }
 
-    private LoadTarget streams(Connection connection, Namespace mine, Namespace theirs, Executor loop, String word) {
+    private LoadTarget streams(
+            Connection connection, Namespace namespace, Namespace otherNamespace, Executor loop, String targetName) {
         LedgerClient ledgers = connection.ledgers();
         String prefix = "bench-%x-%s-"
                 .formatted(
                         SystemClock.INSTANCE.millis(), ProcessHandle.current().pid());
-        StreamConfig config = mine.defaults().join().withReplication(load.replication());
-        return new StreamLoad(mine, theirs, ledgers, loop, config, prefix, numbered, word);
+        StreamConfig config = namespace.defaults().join().withReplication(load.replication());
+        return new StreamLoad(namespace, otherNamespace, ledgers, loop, config, prefix, numbered, targetName);
     }
 
-    private BenchReport run(LoadTarget loaded, LoadPlan plan, BenchCluster cluster, BenchProgress watch) {
-        LoadRun run = new LoadRun(loaded, cluster.servers(), plan, watch, SystemClock.INSTANCE, SEED);
+    private BenchReport run(LoadTarget loaded, LoadPlan plan, BenchCluster cluster, BenchProgress progress) {
+        LoadRun run = new LoadRun(loaded, cluster.servers(), plan, progress, SystemClock.INSTANCE, SEED);
         try {
             LoadResult result = workload().run(run);
             return new BenchReport(
@@ -318,27 +335,27 @@ abstract class BenchLoad implements Callable<Integer> {
                     cluster,
                     loaded.recordsWord(),
                     spec.root().commandLine().getParseResult());
-        } catch (VerificationException broken) {
-            throw new CommandFailure(ExitCode.PROBLEMS, String.valueOf(broken.getMessage()), broken);
+        } catch (VerificationException mismatch) {
+            throw new CommandFailure(ExitCode.PROBLEMS, String.valueOf(mismatch.getMessage()), mismatch);
         } catch (CompletionException failed) {
-            if (Futures.cause(failed) instanceof VerificationException broken) {
-                throw new CommandFailure(ExitCode.PROBLEMS, String.valueOf(broken.getMessage()), broken);
+            if (Futures.cause(failed) instanceof VerificationException mismatch) {
+                throw new CommandFailure(ExitCode.PROBLEMS, String.valueOf(mismatch.getMessage()), mismatch);
             }
             throw failed;
-        } catch (CancellationException told) {
-            throw new CommandFailure(ExitCode.INTERRUPTED, "interrupted; there is no result", told);
+        } catch (CancellationException cancelled) {
+            throw new CommandFailure(ExitCode.INTERRUPTED, "interrupted; there is no result", cancelled);
         } finally {
-            if (!keep && !cluster.throwAway()) {
-                tidy(run, watch);
+            if (!keep && !cluster.isTemporary()) {
+                deleteData(run, progress);
             }
         }
     }
 
-    private static void tidy(LoadRun run, BenchProgress watch) {
+    private static void deleteData(LoadRun run, BenchProgress progress) {
         try {
-            run.removeAll(watch.untold());
-        } catch (RemovalException some) {
-            System.err.println("daybook: " + some.getMessage());
+            run.removeAll(progress.uncancellable());
+        } catch (RemovalException failure) {
+            System.err.println("daybook: " + failure.getMessage());
         }
     }
 }

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * signal. Not thread-safe.
  */
 final class BenchProgress implements Watch, AutoCloseable {
-    private final ShutdownSignal ending;
+    private final ShutdownSignal shutdown;
 
     private @Nullable Progress progress;
 
-    BenchProgress(ShutdownSignal ending) {
-        this.ending = ending;
+    BenchProgress(ShutdownSignal shutdown) {
+        this.shutdown = shutdown;
     }
 
     @Override
@@ -34,11 +34,11 @@ final class BenchProgress implements Watch, AutoCloseable {
 
     @Override
     public boolean told() {
-        return ending.told();
+        return shutdown.received();
     }
 
     /** Returns a view that shows progress but ignores the shutdown signal, for cleanup that must always finish. */
-    Watch untold() {
+    Watch uncancellable() {
         return new Watch() {
             @Override
             public void begin(String task, String unit, long total) {

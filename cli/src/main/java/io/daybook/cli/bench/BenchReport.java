@@ -27,7 +27,7 @@ final class BenchReport {
 
     private final LoadResult result;
     private final Map<String, Object> figures;
-    private final String recordsWord;
+    private final String itemName;
     private final String command;
     private final Map<String, String> environment;
     private final Map<String, String> summary = new LinkedHashMap<>();
@@ -37,18 +37,18 @@ final class BenchReport {
             LoadPlan plan,
             Replication replication,
             BenchCluster cluster,
-            String recordsWord,
-            ParseResult words) {
+            String itemName,
+            ParseResult arguments) {
         this.result = result;
-        this.recordsWord = recordsWord;
-        this.command = command(words.originalArgs(), cluster.throwAway());
-        this.environment = Environment.of(cluster.folder());
-        environment.put("cluster", cluster.words());
+        this.itemName = itemName;
+        this.command = command(arguments.originalArgs(), cluster.isTemporary());
+        this.environment = Environment.of(cluster.directory());
+        environment.put("cluster", cluster.description());
         environment.put("Daybook", version());
         environment.put("source", source());
         this.figures = new LinkedHashMap<>(result.figures());
         figures.put("replication", replication.toString());
-        figures.put("throwAway", cluster.throwAway());
+        figures.put("throwAway", cluster.isTemporary());
         figures.put("command", command);
         figures.put("environment", environment);
         summarise(plan, replication);
@@ -83,12 +83,12 @@ final class BenchReport {
             summary.put(
                     "throughput",
                     "%,d %s/s, %s MB/s over %s s"
-                            .formatted(number("entriesPerS").longValue(), recordsWord, text("MBs"), text("seconds")));
+                            .formatted(number("entriesPerS").longValue(), itemName, text("MBs"), text("seconds")));
         }
         if (has("readEntriesPerS")) {
             summary.put(
                     "catch-up reads",
-                    "%,d %s/s, %s MB/s".formatted(number("readEntriesPerS").longValue(), recordsWord, text("readMBs")));
+                    "%,d %s/s, %s MB/s".formatted(number("readEntriesPerS").longValue(), itemName, text("readMBs")));
         }
         if (has("recoverSerialPerS")) {
             summary.put("takeovers", "%s per second, sequentially".formatted(text("recoverSerialPerS")));
@@ -122,7 +122,7 @@ final class BenchReport {
                 result.problem() == null ? "verified" : "DIFFERENT",
                 result.problem() == null
                         ? "%,d %s read back; content and order match the acknowledged appends"
-                                .formatted(result.verified(), recordsWord)
+                                .formatted(result.verified(), itemName)
                         : result.problem());
     }
 
@@ -183,8 +183,8 @@ final class BenchReport {
             Process git = new ProcessBuilder("git", "-C", home, "describe", "--always", "--dirty")
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            String word = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-            return git.waitFor() == 0 && !word.isEmpty() ? word : UNKNOWN;
+            String argument = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+            return git.waitFor() == 0 && !argument.isEmpty() ? argument : UNKNOWN;
         } catch (IOException noGit) {
             return UNKNOWN;
         } catch (InterruptedException e) {
@@ -196,15 +196,17 @@ final class BenchReport {
      * Returns the command line that repeats this benchmark. For a temporary cluster it includes {@code --local}, so
      * that the repetition does not pick up another cluster.
      */
-    private static String command(List<String> words, boolean throwAway) {
-        List<String> all = new ArrayList<>(words);
-        if (throwAway && words.stream().noneMatch(word -> word.equals("--local") || word.startsWith("--data"))) {
+    private static String command(List<String> arguments, boolean temporary) {
+        List<String> all = new ArrayList<>(arguments);
+        if (temporary
+                && arguments.stream()
+                        .noneMatch(argument -> argument.equals("--local") || argument.startsWith("--data"))) {
             all.add("--local");
         }
         return "./daybook " + all.stream().map(BenchReport::quoted).collect(Collectors.joining(" "));
     }
 
-    private static String quoted(String word) {
-        return word.matches("[\\w./:=+,@%-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    private static String quoted(String argument) {
+        return argument.matches("[\\w./:=+,@%-]+") ? argument : "'" + argument.replace("'", "'\\''") + "'";
     }
 }

@@ -46,7 +46,7 @@ final class ComparisonRunner {
     // The same limits as in BookKeeper's launcher.
     private static final List<String> SERVER_MEMORY = List.of("-Xmx1g", "-XX:MaxDirectMemorySize=2g");
     private static final List<String> CLIENT_MEMORY = List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g");
-    private static final List<String> THEIRS = List.of(
+    private static final List<String> BOOKKEEPER_JVM_OPTIONS = List.of(
             "-Xms1g",
             "-XX:+UseG1GC",
             "-XX:MaxGCPauseMillis=10",
@@ -55,7 +55,7 @@ final class ComparisonRunner {
             "-Dio.netty.leakDetection.level=disabled");
 
     private final LoadPlan plan;
-    private final boolean half;
+    private final boolean halfRate;
     private final Replication replication;
     private final int bookies;
     private final StockRelease release;
@@ -63,10 +63,10 @@ final class ComparisonRunner {
     private final Map<String, String> stockClientSettings;
     private final @Nullable Path parent;
     private final ClientOptions options;
-    private final ShutdownSignal ending;
+    private final ShutdownSignal shutdown;
 
     // Stops the processes of the current run if this process is interrupted.
-    private final ShutdownActions stops = new ShutdownActions();
+    private final ShutdownActions shutdownActions = new ShutdownActions();
 
     /**
      * Creates a runner.
@@ -77,15 +77,15 @@ final class ComparisonRunner {
      */
     ComparisonRunner(
             LoadPlan plan,
-            boolean half,
+            boolean halfRate,
             LoadOptions load,
             ClientOptions options,
             StockRelease release,
             Map<String, String> stockSettings,
             Map<String, String> stockClientSettings,
-            ShutdownSignal ending) {
+            ShutdownSignal shutdown) {
         this.plan = plan;
-        this.half = half;
+        this.halfRate = halfRate;
         this.replication = load.replication();
         this.bookies = BenchCluster.bookies(replication);
         this.parent = load.data();
@@ -93,36 +93,39 @@ final class ComparisonRunner {
         this.release = release;
         this.stockSettings = Map.copyOf(stockSettings);
         this.stockClientSettings = Map.copyOf(stockClientSettings);
-        this.ending = ending;
-        Threads.onExit(stops::run);
+        this.shutdown = shutdown;
+        Threads.onExit(shutdownActions::run);
     }
 
     /** Runs the workload once on Daybook, and returns the measurements by name. */
-    Map<String, Object> ours(int rep) throws IOException {
-        return in("daybook", rep, folder -> {
-            try (LocalCluster cluster = new LocalCluster(folder, ProgramInfo.MAIN_CLASS, bookies, SERVER_MEMORY);
+    Map<String, Object> runDaybook(int rep) throws IOException {
+        return runInDirectory("daybook", rep, directory -> {
+            try (LocalCluster cluster = new LocalCluster(directory, ProgramInfo.MAIN_CLASS, bookies, SERVER_MEMORY);
                     Children clients = new Children()) {
-                stops.add(cluster::giveUp);
-                stops.add(clients::close);
+                shutdownActions.add(cluster::giveUp);
+                shutdownActions.add(clients::close);
                 cluster.start(Connection::init);
-                return measured(load -> ourClient(load, cluster, clients, folder));
+                return measure(load -> runDaybookClient(load, cluster, clients, directory));
             }
         });
     }
 
     /** Runs the workload once on BookKeeper, and returns the measurements under the same names as for Daybook. */
-    Map<String, Object> theirs(int rep) throws IOException {
-        return in("bookkeeper " + release.version(), rep, folder -> {
-            try (LocalCluster metadata = new LocalCluster(folder, ProgramInfo.MAIN_CLASS, 0);
-                    StockCluster cluster =
-                            new StockCluster(release, folder, together(unpacksIn(folder), SERVER_MEMORY, THEIRS));
-                    StockRun run = new StockRun(release, folder, together(unpacksIn(folder), CLIENT_MEMORY))) {
-                stops.add(metadata::giveUp);
-                stops.add(cluster::close);
-                stops.add(run::close);
+    Map<String, Object> runBookKeeper(int rep) throws IOException {
+        return runInDirectory("bookkeeper " + release.version(), rep, directory -> {
+            try (LocalCluster metadata = new LocalCluster(directory, ProgramInfo.MAIN_CLASS, 0);
+                    StockCluster cluster = new StockCluster(
+                            release,
+                            directory,
+                            concat(tempDirectoryOption(directory), SERVER_MEMORY, BOOKKEEPER_JVM_OPTIONS));
+                    StockRun run =
+                            new StockRun(release, directory, concat(tempDirectoryOption(directory), CLIENT_MEMORY))) {
+                shutdownActions.add(metadata::giveUp);
+                shutdownActions.add(cluster::close);
+                shutdownActions.add(run::close);
                 metadata.start(Connection::init);
                 cluster.start(metadata.uri(), bookies, stockSettings);
-                return measured(load ->
+                return measure(load ->
                         run.run(cluster, metadata.uri(), load, replication, stockClientSettings, SystemClock.INSTANCE));
             }
         });
@@ -130,38 +133,38 @@ final class ComparisonRunner {
 
     /** A benchmark run that keeps its files in the given directory. */
     private interface Run {
-        Map<String, Object> in(Path folder) throws IOException;
+        Map<String, Object> runInDirectory(Path directory) throws IOException;
     }
 
-    private Map<String, Object> in(String side, int rep, Run run) throws IOException {
-        checkNotTold();
+    private Map<String, Object> runInDirectory(String side, int rep, Run run) throws IOException {
+        checkNotInterrupted();
         System.err.printf("run %d of %s …%n", rep, side);
-        Path folder = parent == null
+        Path directory = parent == null
                 ? Files.createTempDirectory("daybook-compare-")
                 : Files.createTempDirectory(parent, "daybook-compare-");
         try {
-            return run.in(folder);
+            return run.runInDirectory(directory);
         } catch (IOException | RuntimeException failed) {
             // A shutdown signal also stops the child processes. In that case, report the signal and not this failure.
-            checkNotTold();
+            checkNotInterrupted();
             throw failed;
         } finally {
-            stops.clear();
+            shutdownActions.clear();
             try {
-                FileTrees.delete(folder);
+                FileTrees.delete(directory);
             } catch (IOException e) {
                 System.err.println(
-                        "daybook: cannot remove %s (%s); remove it manually".formatted(folder, FileReason.of(e)));
+                        "daybook: cannot remove %s (%s); remove it manually".formatted(directory, FileReason.of(e)));
             }
         }
     }
 
-    private void checkNotTold() {
-        if (ending.told() || stops.told()) {
-            String told = "interrupted; there is no result";
+    private void checkNotInterrupted() {
+        if (shutdown.received() || shutdownActions.shuttingDown()) {
+            String message = "interrupted; there is no result";
             // Print the message here, because the process exits as soon as the shutdown signal is closed.
-            System.err.println("daybook: " + told);
-            throw CommandFailure.quiet(ExitCode.INTERRUPTED, told);
+            System.err.println("daybook: " + message);
+            throw CommandFailure.quiet(ExitCode.INTERRUPTED, message);
         }
     }
 
@@ -170,36 +173,36 @@ final class ComparisonRunner {
         Map<String, Object> run(LoadPlan load) throws IOException;
     }
 
-    private Map<String, Object> measured(Client client) throws IOException {
+    private Map<String, Object> measure(Client client) throws IOException {
         Map<String, Object> figures = client.run(plan);
-        if (!half || !(figures.get("entriesPerS") instanceof Number most)) {
+        if (!halfRate || !(figures.get("entriesPerS") instanceof Number maxRate)) {
             return figures;
         }
-        System.err.printf("  reached %,d appends per second; now measuring at half that rate …%n", most.longValue());
+        System.err.printf("  reached %,d appends per second; now measuring at half that rate …%n", maxRate.longValue());
         int outstandingMax = (int) LedgerLoad.inFlightMax(options.read().client(), plan.logs(), plan.size());
-        figures = client.run(plan.atRate(Math.max(1, most.longValue() / 2), outstandingMax));
-        figures.put(Comparison.MOST_KEY, most);
+        figures = client.run(plan.atRate(Math.max(1, maxRate.longValue() / 2), outstandingMax));
+        figures.put(Comparison.MOST_KEY, maxRate);
         return figures;
     }
 
-    private Map<String, Object> ourClient(LoadPlan load, LocalCluster cluster, Children clients, Path folder)
+    private Map<String, Object> runDaybookClient(LoadPlan load, LocalCluster cluster, Children clients, Path directory)
             throws IOException {
-        List<String> words = new ArrayList<>(
+        List<String> arguments = new ArrayList<>(
                 List.of("bench", "write", "-o", "json", "--keep", "--metadata", cluster.uri(), "--server-pids"));
-        words.add(pids(cluster));
-        words.addAll(List.of("--size", load.size() + "B", "--ledgers", Integer.toString(load.logs())));
-        words.addAll(
+        arguments.add(pids(cluster));
+        arguments.addAll(List.of("--size", load.size() + "B", "--ledgers", Integer.toString(load.logs())));
+        arguments.addAll(
                 load.rate() > 0
                         ? List.of("--rate", Double.toString(load.rate()))
                         : List.of("--window", Integer.toString(load.window())));
-        words.addAll(List.of("--replication", replication.toString()));
-        words.addAll(options.words());
-        words.addAll(List.of("--warmup", load.warmup().toMillis() + "ms"));
-        words.addAll(List.of("--duration", load.duration().toMillis() + "ms"));
+        arguments.addAll(List.of("--replication", replication.toString()));
+        arguments.addAll(options.arguments());
+        arguments.addAll(List.of("--warmup", load.warmup().toMillis() + "ms"));
+        arguments.addAll(List.of("--duration", load.duration().toMillis() + "ms"));
         Child client = clients.start(
                 "the client",
-                JavaCommand.ours(CLIENT_MEMORY, ProgramInfo.MAIN_CLASS, words),
-                folder.resolve("client.log"));
+                JavaCommand.ours(CLIENT_MEMORY, ProgramInfo.MAIN_CLASS, arguments),
+                directory.resolve("client.log"));
         Map<String, Object> figures = null;
         for (String line = client.output().readLine();
                 line != null;
@@ -240,12 +243,12 @@ final class ComparisonRunner {
      * Returns the JVM option that puts temporary files into {@code directory}. BookKeeper's processes leave their
      * unpacked native libraries behind when they are killed, and this directory is deleted after the run.
      */
-    private static List<String> unpacksIn(Path folder) {
-        return List.of("-Djava.io.tmpdir=" + folder.toAbsolutePath());
+    private static List<String> tempDirectoryOption(Path directory) {
+        return List.of("-Djava.io.tmpdir=" + directory.toAbsolutePath());
     }
 
     @SafeVarargs
-    private static List<String> together(List<String>... lists) {
+    private static List<String> concat(List<String>... lists) {
         return Arrays.stream(lists).flatMap(List::stream).toList();
     }
 }

@@ -16,7 +16,8 @@ final class DurationOptions {
             names = "--warmup",
             paramLabel = "TIME",
             defaultValue = "10s",
-            description = "duration of the warm-up before the measurement, for JIT compilation (default: ${DEFAULT-VALUE})")
+            description =
+                    "duration of the warm-up before the measurement, for JIT compilation (default: ${DEFAULT-VALUE})")
     private Duration warmup = Duration.ofSeconds(10);
 
     Duration duration() {

@@ -9,40 +9,40 @@ import java.util.List;
  */
 final class ShutdownActions {
     // Both fields are guarded by this.
-    private final ArrayDeque<Runnable> stops = new ArrayDeque<>();
-    private boolean told;
+    private final ArrayDeque<Runnable> actions = new ArrayDeque<>();
+    private boolean shuttingDown;
 
     /**
      * Registers an action, or runs it immediately if the shutdown has begun. Actions run in reverse order of
      * registration.
      */
-    void add(Runnable stop) {
+    void add(Runnable action) {
         synchronized (this) {
-            if (!told) {
-                stops.push(stop);
+            if (!shuttingDown) {
+                actions.push(action);
                 return;
             }
         }
-        stop.run();
+        action.run();
     }
 
     /** Removes all actions without running them. */
     synchronized void clear() {
-        stops.clear();
+        actions.clear();
     }
 
     /** Returns whether the shutdown has begun. */
-    synchronized boolean told() {
-        return told;
+    synchronized boolean shuttingDown() {
+        return shuttingDown;
     }
 
     /** Runs all registered actions. Called by the shutdown hook. */
     void run() {
         List<Runnable> all;
         synchronized (this) {
-            told = true;
-            all = List.copyOf(stops);
-            stops.clear();
+            shuttingDown = true;
+            all = List.copyOf(actions);
+            actions.clear();
         }
         all.forEach(Runnable::run);
     }

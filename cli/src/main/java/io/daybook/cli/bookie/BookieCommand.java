@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
             ScrubCommand.class,
             SalvageCommand.class,
             BookieControlCommand.ReadOnly.class,
-            BookieControlCommand.Collect.class,
+            BookieControlCommand.GarbageCollect.class,
             BookieControlCommand.Maintenance.class,
             DecommissionCommand.class,
             DrainCommand.class,
@@ -58,7 +58,8 @@ public final class BookieCommand extends CommandGroup {
 
     @Command(
             name = "start",
-            description = "Runs a bookie until it is interrupted. It prints a 'ready' line as soon as it accepts requests.",
+            description =
+                    "Runs a bookie until it is interrupted. It prints a 'ready' line as soon as it accepts requests.",
             footer = {"", "Example: daybook bookie start --port 3181 --journal j --data d --set memory=1GiB"})
     static final class Start implements Callable<Integer> {
         @Mixin
@@ -73,9 +74,9 @@ public final class BookieCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            BookieConfig settings = options.toStart();
-            BookKeeperDirectories.first(settings.layout().all()).ifPresent(Start::refuse);
-            try (ShutdownSignal running = new ShutdownSignal();
+            BookieConfig settings = options.readForStart();
+            BookKeeperDirectories.first(settings.layout().all()).ifPresent(Start::rejectBookKeeperDirectory);
+            try (ShutdownSignal shutdown = new ShutdownSignal();
                     BookieAdmin admin = settings.admin().on() ? BookieAdmin.listen(settings) : null) {
                 BookieConfig config = admin == null ? settings : admin.published();
                 BookieHost host = new BookieHost(config.layout());
@@ -97,16 +98,17 @@ public final class BookieCommand extends CommandGroup {
                     System.out.println("ready bookie=" + bookie.id() + " address=" + bookie.address()
                             + (admin == null ? "" : " admin=" + admin.address()));
                 }
-                running.await(host.left());
-                while (!running.told()) {
-                    config = config.goingOn(bookie.address(), host.left().join());
+                shutdown.await(host.survivingDirectories());
+                while (!shutdown.received()) {
+                    config = config.goingOn(
+                            bookie.address(), host.survivingDirectories().join());
                     bookie.crash().join();
                     host = new BookieHost(config.layout());
                     bookie = start(config, host);
                     if (admin != null) {
                         admin.serve(bookie);
                     }
-                    running.await(host.left());
+                    shutdown.await(host.survivingDirectories());
                 }
                 bookie.stop().join();
             }
@@ -125,7 +127,7 @@ public final class BookieCommand extends CommandGroup {
             }
         }
 
-        private static void refuse(Path stock) {
+        private static void rejectBookKeeperDirectory(Path stock) {
             throw new CommandFailure(
                     ExitCode.FAILED,
                     "%s holds the data of a BookKeeper bookie, which Daybook cannot read; use another directory, or re-replicate that data first, as docs/operations.md describes under 'From BookKeeper, bookie by bookie'"
@@ -147,7 +149,7 @@ public final class BookieCommand extends CommandGroup {
             Map<BookieId, RegisteredBookie> registered = new TreeMap<>();
             registered.putAll(members.writable());
             registered.putAll(members.readOnly());
-            SortedMap<BookieId, HostPort> last = registered.keySet().containsAll(known)
+            SortedMap<BookieId, HostPort> lastAddresses = registered.keySet().containsAll(known)
                     ? Collections.emptySortedMap()
                     : new BookieAddresses(connection.store(), connection.layout())
                             .all(connection.loop())
@@ -155,7 +157,7 @@ public final class BookieCommand extends CommandGroup {
             Table table = new Table("bookie", "state", "address", "labels", "admin");
             for (BookieId id : known) {
                 if (!registered.containsKey(id)) {
-                    HostPort address = last.get(id);
+                    HostPort address = lastAddresses.get(id);
                     table.row(id, "DOWN", address == null ? "" : address.toString(), "", "");
                 }
             }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
  * change persists across its restarts.
  */
 abstract class BookieControlCommand extends SingleBookieCommand {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(10);
 
     @Override
     protected int run(Connection connection) {
@@ -35,12 +35,12 @@ abstract class BookieControlCommand extends SingleBookieCommand {
             Membership members = registry.follow(connection.loop()).join();
             RegisteredBookie registered = members.find(bookie);
             boolean up = registered != null;
-            String ofStock = ofStock();
-            if (registered != null && !registered.takesOrders() && ofStock != null) {
+            String bookKeeperAdvice = bookKeeperAdvice();
+            if (registered != null && !registered.takesOrders() && bookKeeperAdvice != null) {
                 throw new CommandFailure(
                         ExitCode.REFUSED,
                         "bookie %s runs BookKeeper, which does not support this command; %s"
-                                .formatted(bookie, ofStock));
+                                .formatted(bookie, bookKeeperAdvice));
             }
             if (!up && !registry.all(connection.loop()).join().contains(bookie)) {
                 throw new CommandFailure(
@@ -51,28 +51,28 @@ abstract class BookieControlCommand extends SingleBookieCommand {
             BookieOrderStore orders = new BookieOrderStore(connection.store(), connection.layout());
             BookieOrders now =
                     orders.change(bookie, this::change, connection.loop()).join();
-            String when = ofStock == null
+            String when = bookKeeperAdvice == null
                     ? ""
-                    : !up ? " once it is up" : obeyed(registry, bookie, now, connection.loop()) ? "" : " soon";
-            System.err.printf("bookie %s %s%s%n", bookie, done(), when);
+                    : !up ? " once it is up" : awaitApplied(registry, bookie, now, connection.loop()) ? "" : " soon";
+            System.err.printf("bookie %s %s%s%n", bookie, describeResult(), when);
         }
         return ExitCode.OK;
     }
 
     /** Waits briefly until the bookie registry shows a requested read-only state. Returns false after a timeout. */
-    private static boolean obeyed(BookieRegistry registry, BookieId bookie, BookieOrders now, Loop loop) {
-        Promise<Boolean> shown = loop.promise();
-        Runnable look = () -> {
+    private static boolean awaitApplied(BookieRegistry registry, BookieId bookie, BookieOrders now, Loop loop) {
+        Promise<Boolean> applied = loop.promise();
+        Runnable checkRegistry = () -> {
             if (!now.readOnly() || registry.members().readOnly().containsKey(bookie)) {
-                shown.complete(true);
+                applied.complete(true);
             }
         };
-        MetaStore.Watch watch = registry.watch(look, loop);
-        loop.execute(look);
-        loop.schedule(PATIENCE.toNanos(), () -> shown.complete(false));
-        boolean obeyed = shown.join();
+        MetaStore.Watch watch = registry.watch(checkRegistry, loop);
+        loop.execute(checkRegistry);
+        loop.schedule(APPLY_TIMEOUT.toNanos(), () -> applied.complete(false));
+        boolean awaitApplied = applied.join();
         watch.close();
-        return obeyed;
+        return awaitApplied;
     }
 
     /** Reads what {@link #change} needs from the cluster. */
@@ -84,10 +84,10 @@ abstract class BookieControlCommand extends SingleBookieCommand {
      * Returns how an operator gets the same effect on a BookKeeper bookie, which ignores these commands. Returns null
      * if the command affects the other bookies rather than this one.
      */
-    abstract @Nullable String ofStock();
+    abstract @Nullable String bookKeeperAdvice();
 
     /** Describes the bookie's new state, as the predicate of a sentence. */
-    abstract String done();
+    abstract String describeResult();
 
     @Command(
             name = "readonly",
@@ -104,26 +104,29 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         }
 
         @Override
-        String ofStock() {
+        String bookKeeperAdvice() {
             return "set forceReadOnlyBookie=%s in its configuration, and restart it".formatted(!off);
         }
 
         @Override
-        String done() {
+        String describeResult() {
             return off ? "accepts new entries" : "accepts no new entries";
         }
     }
 
     @Command(
             name = "gc",
-            description = "Triggers, suspends or resumes garbage collection on a bookie. Garbage collection frees the disk space of deleted ledgers.",
+            description =
+                    "Triggers, suspends or resumes garbage collection on a bookie. Garbage collection frees the disk space of deleted ledgers.",
             footer = {"", "Example: daybook bookie gc b1"})
-    static final class Collect extends BookieControlCommand {
+    static final class GarbageCollect extends BookieControlCommand {
         @ArgGroup
         private Choice choice = new Choice();
 
         static final class Choice {
-            @Option(names = "--suspend", description = "suspend garbage collection until --resume, also across restarts")
+            @Option(
+                    names = "--suspend",
+                    description = "suspend garbage collection until --resume, also across restarts")
             private boolean suspend;
 
             @Option(names = "--resume", description = "resume garbage collection")
@@ -138,12 +141,12 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         }
 
         @Override
-        String ofStock() {
+        String bookKeeperAdvice() {
             return "its garbage collection follows its own configuration";
         }
 
         @Override
-        String done() {
+        String describeResult() {
             return choice.suspend
                     ? "suspends garbage collection"
                     : choice.resume ? "resumes garbage collection" : "starts a garbage collection";
@@ -158,7 +161,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
             },
             footer = {"", "Example: daybook bookie maintenance b1 --for 2h"})
     static final class Maintenance extends BookieControlCommand {
-        private static final Duration LONGEST = Duration.ofDays(30);
+        private static final Duration WINDOW_MAX = Duration.ofDays(30);
 
         @ArgGroup
         private Choice choice = new Choice();
@@ -166,7 +169,10 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         private long untilMillis;
 
         static final class Choice {
-            @Option(names = "--for", paramLabel = "TIME", description = "length of the window, such as 2h (default: 1h)")
+            @Option(
+                    names = "--for",
+                    paramLabel = "TIME",
+                    description = "length of the window, such as 2h (default: 1h)")
             private Duration time = Duration.ofHours(1);
 
             @Option(names = "--end", description = "end the window now")
@@ -176,7 +182,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         @Override
         protected void check() {
             super.check();
-            if (choice.time.compareTo(Duration.ofSeconds(1)) < 0 || choice.time.compareTo(LONGEST) > 0) {
+            if (choice.time.compareTo(Duration.ofSeconds(1)) < 0 || choice.time.compareTo(WINDOW_MAX) > 0) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "--for is %s but must be between 1s and 30d".formatted(Durations.format(choice.time)));
@@ -185,7 +191,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
 
         @Override
         @Nullable
-        String ofStock() {
+        String bookKeeperAdvice() {
             return null;
         }
 
@@ -205,10 +211,11 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         }
 
         @Override
-        String done() {
+        String describeResult() {
             return choice.end
                     ? "is no longer under maintenance"
-                    : "may be down for %s without its ledgers being re-replicated".formatted(Durations.format(choice.time));
+                    : "may be down for %s without its ledgers being re-replicated"
+                            .formatted(Durations.format(choice.time));
         }
     }
 }

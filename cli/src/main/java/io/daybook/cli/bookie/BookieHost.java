@@ -25,19 +25,19 @@ import org.slf4j.LoggerFactory;
  */
 final class BookieHost implements Host {
     private static final Logger LOG = LoggerFactory.getLogger(BookieHost.class);
-    private static final int TRIAL_BYTES = 4096;
+    private static final int PROBE_BYTES = 4096;
 
     private final Host process = JvmHost.halting(new SecureEntropy());
     private final Layout directories;
-    private final CompletableFuture<List<Path>> left = new CompletableFuture<>();
+    private final CompletableFuture<List<Path>> survivingDirectories = new CompletableFuture<>();
 
     BookieHost(Layout directories) {
         this.directories = directories;
     }
 
     /** Returns a future that completes with the working storage directories if the bookie must restart on them. */
-    CompletableFuture<List<Path>> left() {
-        return left;
+    CompletableFuture<List<Path>> survivingDirectories() {
+        return survivingDirectories;
     }
 
     @Override
@@ -53,28 +53,28 @@ final class BookieHost implements Host {
     @Override
     public void exit(int status, String reason) {
         List<Path> working =
-                directories.allData().stream().filter(BookieHost::works).toList();
+                directories.allData().stream().filter(BookieHost::isWorking).toList();
         if (status == BookieServer.EXIT_STORAGE_FAILED
                 && !working.isEmpty()
                 && !working.contains(directories.data())
-                && directories.allJournals().stream().allMatch(BookieHost::works)) {
+                && directories.allJournals().stream().allMatch(BookieHost::isWorking)) {
             LOG.error(
                     "storage directory {} has failed: {}. The bookie restarts without it, and its entries are re-replicated from other bookies. Replace the disk, then restart the bookie with bookie.accept-data-loss",
                     directories.data(),
                     reason);
-            left.complete(working);
+            survivingDirectories.complete(working);
         } else {
             process.exit(status, reason);
         }
     }
 
     /** Tests a directory by writing a file to it. A full disk counts as working. */
-    private static boolean works(Path directory) {
-        Path trial = directory.resolve("trial.new");
-        try (FileChannel file = FileChannel.open(trial, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            file.write(ByteBuffer.allocate(TRIAL_BYTES));
+    private static boolean isWorking(Path directory) {
+        Path probe = directory.resolve("trial.new");
+        try (FileChannel file = FileChannel.open(probe, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            file.write(ByteBuffer.allocate(PROBE_BYTES));
             file.force(true);
-            Files.delete(trial);
+            Files.delete(probe);
             return true;
         } catch (IOException failure) {
             return isFull(directory);
@@ -83,7 +83,7 @@ final class BookieHost implements Host {
 
     private static boolean isFull(Path directory) {
         try {
-            return Files.getFileStore(directory).getUsableSpace() < 2 * TRIAL_BYTES;
+            return Files.getFileStore(directory).getUsableSpace() < 2 * PROBE_BYTES;
         } catch (IOException dead) {
             return false;
         }

@@ -19,7 +19,10 @@ final class BookieOptions {
     @Mixin
     private final ConfigOptions config = new ConfigOptions();
 
-    @Option(names = "--port", paramLabel = "PORT", description = "port to listen on, or 0 for any free port (default: 3181)")
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description = "port to listen on, or 0 for any free port (default: 3181)")
     private @Nullable Integer port;
 
     @Option(names = "--journal", paramLabel = "DIR", description = "journal directory")
@@ -29,18 +32,18 @@ final class BookieOptions {
     private @Nullable Path data;
 
     /** Returns the configuration for starting the bookie, and prints the warnings about it. */
-    BookieConfig toStart() {
+    BookieConfig readForStart() {
         return config.bookieToStart(flags(Map.of()));
     }
 
     /**
      * Returns the configuration for inspecting the bookie's files. {@code overrides} takes precedence over all else.
      */
-    BookieConfig read(Map<String, String> more) {
-        return config.bookie(flags(more));
+    BookieConfig read(Map<String, String> overrides) {
+        return config.bookie(flags(overrides));
     }
 
-    private Map<String, String> flags(Map<String, String> more) {
+    private Map<String, String> flags(Map<String, String> overrides) {
         Map<String, String> flags = new LinkedHashMap<>();
         String uri = metadata.given();
         if (uri != null && !config.sets("metadata.uri")) {
@@ -55,7 +58,7 @@ final class BookieOptions {
         if (data != null) {
             flags.put("bookie.storage.directories", data.toString());
         }
-        flags.putAll(more);
+        flags.putAll(overrides);
         return flags;
     }
 }

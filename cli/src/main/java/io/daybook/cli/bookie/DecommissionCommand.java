@@ -41,7 +41,7 @@ final class DecommissionCommand extends SingleBookieCommand {
     protected int run(Connection connection) {
         BookieId bookie = bookie(connection);
         try (RepairAccess access = connection.repairs()) {
-            forget(access, bookie, !noVerify, dryRun, output);
+            decommission(access, bookie, !noVerify, dryRun, output);
             return ExitCode.OK;
         }
     }
@@ -52,7 +52,7 @@ final class DecommissionCommand extends SingleBookieCommand {
      *
      * @param verify whether to check first that every entry in the cluster has a readable copy
      */
-    static void forget(
+    static void decommission(
             RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
         Loop loop = access.home().loop();
         Versioned<Cookie> cookie = cookie(access, bookie);
@@ -73,7 +73,7 @@ final class DecommissionCommand extends SingleBookieCommand {
             throw OtherCopiesCheck.unreadableMetadata(bookie);
         }
         if (verify) {
-            OtherCopiesCheck.proveAll(access, bookie, output);
+            OtherCopiesCheck.verifyCluster(access, bookie, output);
         }
         // Check again that the bookie is down, since it may have been started during the verification.
         cookie(access, bookie);

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Example: daybook bookie drain b1 --dry-run"})
 final class DrainCommand extends SingleBookieCommand {
-    private static final Duration LOOK = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     /** After this many polls without progress, the command says what it is waiting for. */
     private static final int STALLED_POLLS = 4;
@@ -41,14 +41,14 @@ final class DrainCommand extends SingleBookieCommand {
     protected int run(Connection connection) {
         BookieId bookie = bookie(connection);
         try (RepairAccess access = connection.repairs()) {
-            RegisteredBookie up = access.registry().members().find(bookie);
-            if (up == null) {
+            RegisteredBookie registered = access.registry().members().find(bookie);
+            if (registered == null) {
                 throw new CommandFailure(
                         ExitCode.NOT_FOUND,
                         "bookie %s is not up; the ledgers of a lost bookie are re-replicated automatically"
                                 .formatted(bookie));
             }
-            if (!dryRun && !up.takesOrders() && !up.readOnly()) {
+            if (!dryRun && !registered.takesOrders() && !registered.readOnly()) {
                 // A BookKeeper bookie cannot be made read-only from here, so it would never become empty.
                 throw new CommandFailure(
                         ExitCode.REFUSED,
@@ -61,7 +61,7 @@ final class DrainCommand extends SingleBookieCommand {
             Drain drain = new Drain(access, bookie);
             Drain.Left all = survey(drain, bookie, access);
             if (!dryRun) {
-                if (up.takesOrders()) {
+                if (registered.takesOrders()) {
                     new BookieOrderStore(access.store(), access.store().cluster())
                             .change(
                                     bookie,
@@ -70,8 +70,8 @@ final class DrainCommand extends SingleBookieCommand {
                             .join();
                 }
                 follow(drain, all, access);
-                System.out.println(
-                        "bookie %s is empty: stop it, then run 'daybook bookie decommission %s'".formatted(bookie, bookie));
+                System.out.println("bookie %s is empty: stop it, then run 'daybook bookie decommission %s'"
+                        .formatted(bookie, bookie));
             }
             return ExitCode.OK;
         }
@@ -128,7 +128,8 @@ final class DrainCommand extends SingleBookieCommand {
             long movedBefore = drain.moved().join();
             long shown = 0;
             while (!marking.isDone()) {
-                Async.delay(access.home().loop(), LOOK).join(); shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
+                Async.delay(access.home().loop(), POLL_INTERVAL).join();
+                shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
             }
             Drain.Left left = marking.join();
             int stalled = 0;
@@ -180,7 +181,7 @@ final class DrainCommand extends SingleBookieCommand {
     }
 
     /** Describes why a ledger has not moved yet, and what an operator can do about it. */
-    static String explain(Drain.Pending pending, LedgerOwners.Use use) {
+    static String explain(Drain.Pending pending, LedgerOwners.Usage use) {
         String reason;
         if (!pending.obstacle().isEmpty()) {
             reason = pending.obstacle();
@@ -200,8 +201,7 @@ final class DrainCommand extends SingleBookieCommand {
 
     private static Drain.Left poll(Drain drain, RepairAccess access) {
         checkRepairIsOn(access);
-        Async.delay(access.home().loop(), LOOK).join(); return drain.step(false).join();
+        Async.delay(access.home().loop(), POLL_INTERVAL).join();
+        return drain.step(false).join();
     }
-
-    
 }

@@ -35,19 +35,19 @@ final class IdentityReport {
     /**
      * Returns the refusal's message. If a command fixes the problem, appends it with the options of {@code invoked}.
      */
-    static String sentence(Refused refusal, CommandSpec asked) {
+    static String message(Refused refusal, CommandSpec invoked) {
         return refusal.command().isEmpty()
                 ? String.valueOf(refusal.getMessage())
-                : refusal.getMessage() + ": " + SuggestedCommand.of(asked, refusal.command(), Set.of());
+                : refusal.getMessage() + ": " + SuggestedCommand.of(invoked, refusal.command(), Set.of());
     }
 
     /** Returns the failure for a command that could not start the bookie, with the table of identities. */
-    static CommandFailure failure(Refused refusal, CommandSpec asked) {
+    static CommandFailure failure(Refused refusal, CommandSpec invoked) {
         ByteArrayOutputStream table = new ByteArrayOutputStream();
         table(refusal.claims()).print(new PrintStream(table, true, StandardCharsets.UTF_8), false);
         return new CommandFailure(
                 ExitCode.FAILED,
-                sentence(refusal, asked) + "\n"
+                message(refusal, invoked) + "\n"
                         + table.toString(StandardCharsets.UTF_8).stripTrailing(),
                 refusal);
     }

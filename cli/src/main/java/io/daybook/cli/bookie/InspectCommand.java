@@ -44,9 +44,9 @@ import picocli.CommandLine.Option;
         name = "inspect",
         description = "Checks the files of a stopped bookie without changing them. Exits with 7 if it finds a problem.",
         subcommands = {
-            InspectCommand.OfJournal.class,
-            InspectCommand.OfEntryLogs.class,
-            InspectCommand.OfIndex.class,
+            InspectCommand.InspectJournal.class,
+            InspectCommand.InspectEntryLogs.class,
+            InspectCommand.InspectIndex.class,
             InspectIdentity.class
         })
 final class InspectCommand extends CommandGroup {
@@ -80,41 +80,42 @@ final class InspectCommand extends CommandGroup {
 
     @Command(
             name = "journal",
-            description = "Lists the journal files, the records that the bookie would replay at startup, and the state of the journal's end.",
+            description =
+                    "Lists the journal files, the records that the bookie would replay at startup, and the state of the journal's end.",
             footer = {
                 "",
                 "The 'end' column is CLEAN, TORN (the last write was incomplete and never acknowledged, so nothing is lost) or DAMAGED (acknowledged records may be lost).",
                 "",
                 "Example: daybook bookie inspect journal --journal /disk1/journal --data /disk2/data"
             })
-    static final class OfJournal extends Base {
+    static final class InspectJournal extends Base {
 
         /** The records found in one journal file. */
-        private static final class Found {
+        private static final class FileFindings {
             private final TreeSet<JournalPosition> groups = new TreeSet<>();
-            private final TreeMap<Kind, EntryIdRanges> ofLedger = new TreeMap<>();
+            private final TreeMap<Kind, EntryIdRanges> ledgerEntries = new TreeMap<>();
             private long records;
         }
 
         @Override
         boolean inspect(StoppedBookie bookie) throws IOException {
-            boolean fine = true;
+            boolean healthy = true;
             for (JournalConfig journal : bookie.config().journal().each()) {
-                fine &= inspect(bookie, journal);
+                healthy &= inspect(bookie, journal);
             }
-            return fine;
+            return healthy;
         }
 
         private boolean inspect(StoppedBookie bookie, JournalConfig journal) throws IOException {
-            TreeMap<Long, Found> found = new TreeMap<>();
+            TreeMap<Long, FileFindings> found = new TreeMap<>();
             JournalSurvey survey = bookie.await(() -> JournalSurvey.run(
                     journal, bookie.disk(), bookie.loop(), (group, kind, ledgerId, entryId, payload) -> {
                         payload.release();
-                        Found file = found.computeIfAbsent(group.file(), none -> new Found());
+                        FileFindings file = found.computeIfAbsent(group.file(), none -> new FileFindings());
                         file.groups.add(group);
                         file.records++;
                         if (Objects.equals(ledger, ledgerId)) {
-                            file.ofLedger
+                            file.ledgerEntries
                                     .computeIfAbsent(kind, none -> new EntryIdRanges())
                                     .add(entryId);
                         }
@@ -124,7 +125,7 @@ final class InspectCommand extends CommandGroup {
                 printFiles(journal.directory(), survey, found);
             } else {
                 Table table = new Table("file", "record", "firstEntry", "lastEntry");
-                found.forEach((number, file) -> file.ofLedger.forEach((kind, entries) ->
+                found.forEach((number, file) -> file.ledgerEntries.forEach((kind, entries) ->
                         entries.all().forEach(range -> table.row(number, kind, range.first(), range.last()))));
                 print(table);
             }
@@ -141,11 +142,12 @@ final class InspectCommand extends CommandGroup {
             return replayed instanceof Replayed.Clean;
         }
 
-        private void printFiles(Path directory, JournalSurvey survey, TreeMap<Long, Found> found) throws IOException {
+        private void printFiles(Path directory, JournalSurvey survey, TreeMap<Long, FileFindings> found)
+                throws IOException {
             JournalPosition mark = survey.mark();
             Table table = new Table("file", "bytes", "state", "groups", "records");
             for (long number : survey.files()) {
-                Found file = found.getOrDefault(number, new Found());
+                FileFindings file = found.getOrDefault(number, new FileFindings());
                 String state = survey.replayed().damagedFiles().contains(number)
                         ? "DAMAGED"
                         : mark != null && number < mark.file() ? "RELEASED" : "IN_USE";
@@ -170,7 +172,7 @@ final class InspectCommand extends CommandGroup {
                 "",
                 "Example: daybook bookie inspect entrylog --config bookie.yaml --ledger 7"
             })
-    static final class OfEntryLogs extends Base {
+    static final class InspectEntryLogs extends Base {
         private final TreeSet<LedgerId> damagedLedgers = new TreeSet<>();
 
         @Override
@@ -179,17 +181,17 @@ final class InspectCommand extends CommandGroup {
             Table table = ledger == null
                     ? new Table("file", "bytes", "state", "entries", "ledgers", "blocks", "damagedBlocks")
                     : new Table("file", "firstEntry", "lastEntry", "state");
-            boolean fine = true;
+            boolean healthy = true;
             long done = 0;
             try (Progress progress =
                     new Progress("checking", "files", files.all().size(), SystemClock.INSTANCE)) {
                 for (EntryFile file : files.all()) {
-                    fine &= check(files, file, table);
+                    healthy &= check(files, file, table);
                     progress.reach(++done);
                 }
             }
             print(table);
-            if (!fine) {
+            if (!healthy) {
                 DamageReport.send(bookie.config(), damagedLedgers);
             }
             if (files.manifest().copies() < 2 && !files.all().isEmpty()) {
@@ -197,9 +199,9 @@ final class InspectCommand extends CommandGroup {
                         files.manifest().copies() == 0
                                 ? "no copy of the manifest can be read, so missing entry logs cannot be detected"
                                 : "one copy of the manifest cannot be read; the bookie rewrites it at its next start");
-                fine &= files.manifest().copies() == 1;
+                healthy &= files.manifest().copies() == 1;
             }
-            return fine;
+            return healthy;
         }
 
         private boolean check(EntryLogFiles files, EntryFile file, Table table) throws IOException {
@@ -209,7 +211,7 @@ final class InspectCommand extends CommandGroup {
             long[] counts = new long[3]; // entries, blocks, damaged blocks
             EntryIdRanges whole = new EntryIdRanges();
             EntryIdRanges damaged = new EntryIdRanges();
-            files.eachBlock(file, contents, (runs, block) -> {
+            files.forEachBlock(file, contents, (runs, block) -> {
                 counts[1]++;
                 counts[2] += block == null ? 1 : 0;
                 for (EntryRun run : runs) {
@@ -224,24 +226,24 @@ final class InspectCommand extends CommandGroup {
                 }
             });
             boolean unlisted = file.listing() == null && files.manifest().copies() > 0;
-            boolean fine = unlisted || (contents.complete() && counts[2] == 0);
-            if (!fine) {
+            boolean healthy = unlisted || (contents.complete() && counts[2] == 0);
+            if (!healthy) {
                 damagedLedgers.addAll(inDamagedBlocks);
             }
             if (ledger != null) {
                 whole.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "WHOLE"));
                 damaged.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "DAMAGED"));
-                return fine;
+                return healthy;
             }
             table.row(
                     file.number(),
                     file.path() == null ? 0 : Files.size(file.path()),
-                    file.path() == null ? "MISSING" : unlisted ? "UNLISTED" : fine ? "WHOLE" : "DAMAGED",
+                    file.path() == null ? "MISSING" : unlisted ? "UNLISTED" : healthy ? "WHOLE" : "DAMAGED",
                     counts[0],
                     ledgers.size(),
                     counts[1],
                     counts[2]);
-            return fine;
+            return healthy;
         }
     }
 
@@ -254,15 +256,15 @@ final class InspectCommand extends CommandGroup {
                 "",
                 "Example: daybook bookie inspect index --config bookie.yaml"
             })
-    static final class OfIndex extends Base {
+    static final class InspectIndex extends Base {
         @Override
         boolean inspect(StoppedBookie bookie) throws IOException {
             EntryLogFiles files = EntryLogFiles.of(bookie);
             Path scratch = Files.createTempDirectory("daybook-index");
             try (StoppedIndex stopped =
                             StoppedIndex.open(bookie.config().layout().index());
-                    EntryIndex made = EntryIndex.rocks(scratch, DataSize.mebibytes(64), 64)) {
-                return compare(files, stopped, made);
+                    EntryIndex rebuilt = EntryIndex.rocks(scratch, DataSize.mebibytes(64), 64)) {
+                return compare(files, stopped, rebuilt);
             } catch (BookieException.Damaged unreadable) {
                 System.err.println("daybook: " + unreadable.getMessage());
                 return false;
@@ -271,7 +273,7 @@ final class InspectCommand extends CommandGroup {
             }
         }
 
-        private boolean compare(EntryLogFiles files, StoppedIndex stopped, EntryIndex made) {
+        private boolean compare(EntryLogFiles files, StoppedIndex stopped, EntryIndex rebuilt) {
             long[] known = stopped.index().files();
             List<EntryFile> listed = files.inUse();
             boolean first = known.length <= listed.size();
@@ -281,7 +283,7 @@ final class InspectCommand extends CommandGroup {
             TreeSet<Long> ledgers = new TreeSet<>(stopped.ledgers());
             for (EntryFile file : listed.subList(0, Math.min(known.length, listed.size()))) {
                 FileContents contents = files.contents(file);
-                made.publish(contents);
+                rebuilt.publish(contents);
                 contents.runs().forEach(run -> ledgers.add(run.ledgerId()));
             }
             Table different = new Table("ledger", "entriesInIndex", "entriesInFiles");
@@ -292,19 +294,19 @@ final class InspectCommand extends CommandGroup {
                     continue;
                 }
                 long[] indexed = stopped.index().entries(each);
-                long[] stored = made.entries(each);
+                long[] stored = rebuilt.entries(each);
                 entries += indexed.length;
                 boolean equal = Arrays.equals(indexed, stored)
-                        && Objects.equals(stopped.index().ledger(each), made.ledger(each));
+                        && Objects.equals(stopped.index().ledger(each), rebuilt.ledger(each));
                 if (!equal || ledger != null) {
                     different.row(each, indexed.length, stored.length);
                 }
                 same &= equal;
             }
             Table table = new Table("state", "files", "listedFiles", "ledgers", "entries");
-            boolean fine = same && first;
+            boolean healthy = same && first;
             table.row(
-                    !fine ? "DIFFERENT" : known.length < listed.size() ? "BEHIND" : "EQUAL",
+                    !healthy ? "DIFFERENT" : known.length < listed.size() ? "BEHIND" : "EQUAL",
                     known.length,
                     listed.size(),
                     ledgers.size(),
@@ -313,7 +315,7 @@ final class InspectCommand extends CommandGroup {
             if (!same || ledger != null) {
                 print(different);
             }
-            return fine;
+            return healthy;
         }
     }
 }

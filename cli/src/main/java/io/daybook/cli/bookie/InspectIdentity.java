@@ -50,7 +50,7 @@ import picocli.CommandLine.Spec;
         footer = {"", "Example: daybook bookie inspect identity --config bookie.yaml"})
 final class InspectIdentity implements Callable<Integer> {
     // A placeholder id that the metadata does not contain.
-    private static final BookieId NEW = new BookieId("a.new.bookie");
+    private static final BookieId NEW_BOOKIE_ID = new BookieId("a.new.bookie");
 
     @Mixin
     private final BookieOptions options = new BookieOptions();
@@ -65,7 +65,7 @@ final class InspectIdentity implements Callable<Integer> {
     private final List<IdentityClaim> claims = new ArrayList<>();
 
     /** The outcome of the startup check. */
-    private record Verdict(boolean fine, String sentence) {}
+    private record Verdict(boolean fine, String reason) {}
 
     @Override
     public Integer call() throws IOException {
@@ -75,7 +75,7 @@ final class InspectIdentity implements Callable<Integer> {
         }
         claims.add(IdentityClaim.ofConfiguration(config.id()));
         Verdict verdict;
-        try (StoppedBookie bookie = StoppedBookie.evenRunning(config);
+        try (StoppedBookie bookie = StoppedBookie.openUnlocked(config);
                 Connection connection = Connection.open(
                         config.metadata().toString(),
                         ClientConfig.DEFAULT.withTls(config.security().tls()))) {
@@ -97,18 +97,18 @@ final class InspectIdentity implements Callable<Integer> {
         }
         IdentityReport.table(claims).print(System.out, output.json());
         Table result = new Table("fine", "reason");
-        result.row(verdict.fine(), verdict.sentence());
+        result.row(verdict.fine(), verdict.reason());
         result.print(System.out, output.json());
         return verdict.fine() ? ExitCode.OK : ExitCode.PROBLEMS;
     }
 
     private static IdentityClaim claim(Path directory) throws IOException {
-        if (StoppedBookie.unreadable(directory) == null && Files.isDirectory(directory)) {
+        if (StoppedBookie.listingError(directory) == null && Files.isDirectory(directory)) {
             return IdentityClaim.ofDirectory(
                     directory, content(Layout.cookie(directory)), content(Layout.identity(directory)));
         }
-        String why = Files.exists(directory) ? "cannot be read" : "no such directory";
-        return new IdentityClaim(directory.toString(), why, "", null, null, "");
+        String problem = Files.exists(directory) ? "cannot be read" : "no such directory";
+        return new IdentityClaim(directory.toString(), problem, "", null, null, "");
     }
 
     private static byte @Nullable [] content(Path file) throws IOException {
@@ -131,7 +131,7 @@ final class InspectIdentity implements Callable<Integer> {
                     identity(id, places.store(), places.cluster(), bookie.loop()),
                     places.cluster().instanceId()));
         }
-        return tryStart(id == null ? NEW : config.id(), bookie, places);
+        return tryStart(id == null ? NEW_BOOKIE_ID : config.id(), bookie, places);
     }
 
     /** Returns the environment for a trial of the startup check, in which the metadata store is read-only. */
@@ -155,10 +155,11 @@ final class InspectIdentity implements Callable<Integer> {
     private Verdict tryStart(@Nullable BookieId configured, StoppedBookie bookie, Identity.Places places) {
         try {
             Identity identity = bookie.await(() -> Identity.establish(configured, bookie.layout(), false, places));
-            return new Verdict(true, identity.loss() ? "the bookie will start without the data that it lost" : "all agree");
+            return new Verdict(
+                    true, identity.loss() ? "the bookie will start without the data that it lost" : "all agree");
         } catch (CompletionException failure) {
             Throwable cause = Futures.cause(failure);
-            if (cause instanceof ReadOnlyStore.WouldChange) {
+            if (cause instanceof ReadOnlyStore.WriteAttempted) {
                 boolean used = Files.exists(Layout.heartbeat(bookie.layout().data()));
                 return new Verdict(
                         true,
@@ -167,7 +168,7 @@ final class InspectIdentity implements Callable<Integer> {
                                 : "a new bookie will be created in these directories at the first start");
             }
             if (cause instanceof BookieException.Refused refusal) {
-                return new Verdict(false, IdentityReport.sentence(refusal, spec));
+                return new Verdict(false, IdentityReport.message(refusal, spec));
             }
             throw failure;
         }

@@ -28,7 +28,7 @@ final class RecoverCommand extends SingleBookieCommand {
     protected int run(Connection connection) {
         BookieId bookie = bookie(connection);
         try (RepairAccess access = connection.repairs()) {
-            copy(access, bookie, false, dryRun, output);
+            reReplicate(access, bookie, false, dryRun, output);
             return ExitCode.OK;
         }
     }
@@ -41,13 +41,13 @@ final class RecoverCommand extends SingleBookieCommand {
      *     meanwhile
      * @return false for a dry run, which changes nothing
      */
-    static boolean copy(
-            RepairAccess access, BookieId bookie, boolean forGood, DryRunOptions dryRun, OutputOptions output) {
+    static boolean reReplicate(
+            RepairAccess access, BookieId bookie, boolean permanent, DryRunOptions dryRun, OutputOptions output) {
         DecommissionCommand.cookie(access, bookie);
-        OtherCopiesCheck.prove(access, bookie, output, "delete these ledgers");
+        OtherCopiesCheck.verifyBookie(access, bookie, output, "delete these ledgers");
         Drain drain = Drain.ofLost(access, bookie);
         Drain.Left all = DrainCommand.survey(drain, bookie, access);
-        if (!dryRun.proceed(forGood ? "re-replicate them, and decommission bookie " + bookie : "re-replicate them")) {
+        if (!dryRun.proceed(permanent ? "re-replicate them, and decommission bookie " + bookie : "re-replicate them")) {
             return false;
         }
         DrainCommand.checkRepairIsOn(access);
@@ -55,7 +55,7 @@ final class RecoverCommand extends SingleBookieCommand {
                 .change(
                         bookie,
                         // End any maintenance window, which would delay the repair.
-                        before -> before.withReadOnly(forGood || before.readOnly())
+                        before -> before.withReadOnly(permanent || before.readOnly())
                                 .withMaintenance(0),
                         access.home().loop())
                 .join();

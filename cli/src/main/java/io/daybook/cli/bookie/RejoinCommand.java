@@ -66,11 +66,11 @@ final class RejoinCommand implements Callable<Integer> {
                 ClientConfig.DEFAULT.withTls(config.security().tls()))) {
             BookieId bookie = SingleBookieCommand.find(name, connection);
             if (off) {
-                order(bookie, "", connection);
+                storePermission(bookie, "", connection);
                 System.err.printf("bookie %s starts only with its data%n", bookie);
                 return ExitCode.OK;
             }
-            try (StoppedBookie stopped = StoppedBookie.openRest(config);
+            try (StoppedBookie stopped = StoppedBookie.openRemaining(config);
                     RepairAccess access = connection.repairs()) {
                 if (access.registry().members().find(bookie) != null) {
                     throw new CommandFailure(ExitCode.CONFLICT, "bookie %s is up; stop it first".formatted(bookie));
@@ -87,20 +87,21 @@ final class RejoinCommand implements Callable<Integer> {
                     System.err.printf("bookie %s has all its directories; start it%n", bookie);
                     return ExitCode.OK;
                 }
-                OtherCopiesCheck.prove(access, bookie, output, "start it with --set bookie.accept-data-loss=true");
+                OtherCopiesCheck.verifyBookie(
+                        access, bookie, output, "start it with --set bookie.accept-data-loss=true");
                 if (dryRun.proceed("let bookie %s start without the data that it lost".formatted(bookie))) {
-                    order(bookie, known.revision(), connection);
+                    storePermission(bookie, known.revision(), connection);
                     System.err.printf(
                             "bookie %s may start without the data that it lost%s%n",
                             bookie,
-                            isFound(bookie, stopped, places) ? "" : "; start it with --set bookie.id=" + bookie);
+                            startsAs(bookie, stopped, places) ? "" : "; start it with --set bookie.id=" + bookie);
                 }
             }
             return ExitCode.OK;
         }
     }
 
-    private static void order(BookieId bookie, String revision, Connection connection) {
+    private static void storePermission(BookieId bookie, String revision, Connection connection) {
         new BookieOrderStore(connection.store(), connection.layout())
                 .change(bookie, before -> before.withRejoin(revision), connection.loop())
                 .join();
@@ -129,7 +130,7 @@ final class RejoinCommand implements Callable<Integer> {
             return null;
         } catch (CompletionException failure) {
             Throwable cause = Futures.cause(failure);
-            if (cause instanceof ReadOnlyStore.WouldChange) {
+            if (cause instanceof ReadOnlyStore.WriteAttempted) {
                 // The directories were never used, so the bookie would start by writing a new identity.
                 return null;
             }
@@ -144,7 +145,7 @@ final class RejoinCommand implements Callable<Integer> {
      * Returns whether this configuration would start as {@code bookie}. After a disk loss, neither the configuration
      * nor the directories may contain its id.
      */
-    private static boolean isFound(BookieId bookie, StoppedBookie stopped, Identity.Places places) {
+    private static boolean startsAs(BookieId bookie, StoppedBookie stopped, Identity.Places places) {
         BookieConfig config = stopped.config();
         return bookie.equals(
                 config.id() != null

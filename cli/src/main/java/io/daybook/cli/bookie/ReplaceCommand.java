@@ -31,8 +31,8 @@ final class ReplaceCommand extends SingleBookieCommand {
     protected int run(Connection connection) {
         BookieId bookie = bookie(connection);
         try (RepairAccess access = connection.repairs()) {
-            if (RecoverCommand.copy(access, bookie, true, dryRun, output)) {
-                DecommissionCommand.forget(access, bookie, !noVerify, dryRun, output);
+            if (RecoverCommand.reReplicate(access, bookie, true, dryRun, output)) {
+                DecommissionCommand.decommission(access, bookie, !noVerify, dryRun, output);
             }
             return ExitCode.OK;
         }

@@ -40,7 +40,11 @@ final class SalvageCommand implements Callable<Integer> {
     @Mixin
     private final OutputOptions output = new OutputOptions();
 
-    @Option(names = "--into", required = true, paramLabel = "DIR", description = "target directory, which must be new or empty")
+    @Option(
+            names = "--into",
+            required = true,
+            paramLabel = "DIR",
+            description = "target directory, which must be new or empty")
     private Path into = Path.of("");
 
     @Spec
@@ -50,7 +54,7 @@ final class SalvageCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         BookieConfig config = options.read(Map.of());
-        checkNew(config);
+        checkTarget(config);
         Salvage.Result result;
         try (StoppedBookie bookie = StoppedBookie.open(config);
                 SalvageProgress progress = new SalvageProgress()) {
@@ -68,7 +72,7 @@ final class SalvageCommand implements Callable<Integer> {
         summary.row(result.ledgers(), result.entries(), count, !result.doubts().isEmpty());
         summary.print(System.out, output.json());
         result.doubts().forEach(System.err::println);
-        System.err.println("to replace the damaged bookie, run: " + start(result.directories()));
+        System.err.println("to replace the damaged bookie, run: " + startCommand(result.directories()));
         return count == 0 && result.doubts().isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS;
     }
 
@@ -97,9 +101,9 @@ final class SalvageCommand implements Callable<Integer> {
         }
     }
 
-    private static void name(List<Path> directories, String option, String key, List<String> words) {
+    private static void addDirectoryOption(List<Path> directories, String option, String key, List<String> arguments) {
         String all = String.join(",", directories.stream().map(Path::toString).toList());
-        words.addAll(directories.size() == 1 ? List.of(option, all) : List.of("--set", key + "=" + all));
+        arguments.addAll(directories.size() == 1 ? List.of(option, all) : List.of("--set", key + "=" + all));
     }
 
     private static void add(Map<Long, EntryIdRanges> entries, boolean certain, Table table) {
@@ -107,14 +111,14 @@ final class SalvageCommand implements Callable<Integer> {
                 ranges.all().forEach(range -> table.row(ledger, range.first(), range.last(), certain)));
     }
 
-    private String start(Layout directories) {
-        List<String> more = new ArrayList<>(List.of("start"));
-        name(directories.allJournals(), "--journal", "bookie.journal.directory", more);
-        name(directories.allData(), "--data", "bookie.storage.directories", more);
-        return SuggestedCommand.of(spec, more, Set.of("--journal", "--data"));
+    private String startCommand(Layout directories) {
+        List<String> command = new ArrayList<>(List.of("start"));
+        addDirectoryOption(directories.allJournals(), "--journal", "bookie.journal.directory", command);
+        addDirectoryOption(directories.allData(), "--data", "bookie.storage.directories", command);
+        return SuggestedCommand.of(spec, command, Set.of("--journal", "--data"));
     }
 
-    private void checkNew(BookieConfig config) throws IOException {
+    private void checkTarget(BookieConfig config) throws IOException {
         Path target = into.toAbsolutePath().normalize();
         for (Path directory : config.layout().all()) {
             if (target.startsWith(directory.toAbsolutePath().normalize())) {
@@ -128,12 +132,13 @@ final class SalvageCommand implements Callable<Integer> {
             return;
         }
         if (Files.isDirectory(target)) {
-            try (Stream<Path> there = Files.list(target)) {
-                if (there.findFirst().isEmpty()) {
+            try (Stream<Path> children = Files.list(target)) {
+                if (children.findFirst().isEmpty()) {
                     return;
                 }
             }
         }
-        throw new CommandFailure(ExitCode.USAGE, "--into %s is not an empty directory; choose a new one".formatted(into));
+        throw new CommandFailure(
+                ExitCode.USAGE, "--into %s is not an empty directory; choose a new one".formatted(into));
     }
 }

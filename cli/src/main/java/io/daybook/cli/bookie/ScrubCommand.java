@@ -53,7 +53,7 @@ final class ScrubCommand extends SingleBookieCommand {
                 return ExitCode.OK;
             }
             System.err.println("the bookie has requested their repair; 'daybook cluster audit' shows the progress");
-            AuditCommand.warnIfNothingRepairs(access);
+            AuditCommand.warnIfRepairIsOff(access);
             return ExitCode.PROBLEMS;
         }
     }
@@ -93,13 +93,13 @@ final class ScrubCommand extends SingleBookieCommand {
     }
 
     /** Polls until the scrub has ended or {@code stopCondition} accepts its state. */
-    private static ScrubState await(RepairAccess access, BookieId bookie, Predicate<ScrubState> enough) {
+    private static ScrubState await(RepairAccess access, BookieId bookie, Predicate<ScrubState> stopCondition) {
         RepairNotes<ScrubState> states =
                 ScrubState.in(access.store(), access.store().cluster());
         Loop loop = access.home().loop();
         while (true) {
             ScrubState state = states.read(bookie, loop).join();
-            if (enough.test(state) || state.phase() != Phase.PENDING) {
+            if (stopCondition.test(state) || state.phase() != Phase.PENDING) {
                 return state;
             }
             if (access.registry().members().find(bookie) == null) {

@@ -51,7 +51,7 @@ abstract class SingleBookieCommand extends ConnectedCommand {
         HostPort address;
         try {
             address = HostPort.parse(name);
-        } catch (IllegalArgumentException noAddress) {
+        } catch (IllegalArgumentException notAnAddress) {
             return id;
         }
         try (BookieRegistry registry = connection.registry()) {
@@ -59,24 +59,25 @@ abstract class SingleBookieCommand extends ConnectedCommand {
                 return id;
             }
             Membership members = registry.follow(connection.loop()).join();
-            Set<BookieId> there = new TreeSet<>();
+            Set<BookieId> matches = new TreeSet<>();
             for (Map<BookieId, RegisteredBookie> up : List.of(members.writable(), members.readOnly())) {
                 up.forEach((bookie, registered) -> {
                     if (address.equals(registered.address())) {
-                        there.add(bookie);
+                        matches.add(bookie);
                     }
                 });
             }
-            if (there.isEmpty()) {
-                there.addAll(new BookieAddresses(connection.store(), connection.layout())
+            if (matches.isEmpty()) {
+                matches.addAll(new BookieAddresses(connection.store(), connection.layout())
                         .at(address, connection.loop())
                         .join());
             }
-            if (there.size() > 1) {
+            if (matches.size() > 1) {
                 throw new CommandFailure(
-                        ExitCode.CONFLICT, "%s is the address of several bookies, %s; specify one by its id".formatted(name, there));
+                        ExitCode.CONFLICT,
+                        "%s is the address of several bookies, %s; specify one by its id".formatted(name, matches));
             }
-            return there.isEmpty() ? id : there.iterator().next();
+            return matches.isEmpty() ? id : matches.iterator().next();
         }
     }
 }

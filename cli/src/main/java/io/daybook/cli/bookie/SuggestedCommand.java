@@ -11,8 +11,8 @@ import picocli.CommandLine.Model.CommandSpec;
  * so that it refers to the same bookie.
  */
 final class SuggestedCommand {
-    private static final Set<String> NOT_OF_START = Set.of("-o", "--output", "--ledger", "--into");
-    private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
+    private static final Set<String> OMITTED_OPTIONS = Set.of("-o", "--output", "--ledger", "--into");
+    private static final Pattern SHELL_SAFE = Pattern.compile("[\\w@%+=:,./-]+");
 
     private SuggestedCommand() {}
 
@@ -24,26 +24,28 @@ final class SuggestedCommand {
      * @param replaced the options of the running command to omit because {@code command} replaces them; each takes a
      *     value
      */
-    static String of(CommandSpec asked, List<String> command, Set<String> replaced) {
-        List<String> given = asked.root().commandLine().getParseResult().originalArgs();
-        List<String> words = new ArrayList<>(List.of("daybook", "bookie"));
-        command.stream().takeWhile(word -> !word.startsWith("-")).forEach(words::add);
-        for (int i = given.lastIndexOf(asked.name()) + 1; i < given.size(); i++) {
+    static String of(CommandSpec invoked, List<String> command, Set<String> replaced) {
+        List<String> given = invoked.root().commandLine().getParseResult().originalArgs();
+        List<String> arguments = new ArrayList<>(List.of("daybook", "bookie"));
+        command.stream().takeWhile(argument -> !argument.startsWith("-")).forEach(arguments::add);
+        for (int i = given.lastIndexOf(invoked.name()) + 1; i < given.size(); i++) {
             String option = given.get(i).replaceFirst("=.*", "");
-            if (option.equals("--set") && sets(command, given.subList(i, Math.min(i + 2, given.size())))) {
+            if (option.equals("--set") && setsSameKey(command, given.subList(i, Math.min(i + 2, given.size())))) {
                 i += given.get(i).equals(option) ? 1 : 0;
-            } else if (!NOT_OF_START.contains(option) && !replaced.contains(option)) {
-                words.add(given.get(i));
+            } else if (!OMITTED_OPTIONS.contains(option) && !replaced.contains(option)) {
+                arguments.add(given.get(i));
             } else if (option.equals(given.get(i))) {
                 // Skip the option's value too.
                 i++;
             }
         }
-        command.stream().dropWhile(word -> !word.startsWith("-")).forEach(words::add);
+        command.stream().dropWhile(argument -> !argument.startsWith("-")).forEach(arguments::add);
         return String.join(
                 " ",
-                words.stream()
-                        .map(word -> PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'")
+                arguments.stream()
+                        .map(argument -> SHELL_SAFE.matcher(argument).matches()
+                                ? argument
+                                : "'" + argument.replace("'", "'\\''") + "'")
                         .toList());
     }
 
@@ -51,8 +53,8 @@ final class SuggestedCommand {
      * Returns whether {@code command} sets the same key as the {@code --set} option at the start of {@code option},
      * which may be one argument or two.
      */
-    private static boolean sets(List<String> command, List<String> option) {
+    private static boolean setsSameKey(List<String> command, List<String> option) {
         String key = String.join("=", option).replaceFirst("^--set=", "").replaceFirst("=.*", "=");
-        return command.stream().anyMatch(word -> word.startsWith(key));
+        return command.stream().anyMatch(argument -> argument.startsWith(key));
     }
 }

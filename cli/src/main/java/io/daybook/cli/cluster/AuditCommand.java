@@ -50,7 +50,8 @@ public final class AuditCommand extends ConnectedCommand {
 
     @Option(
             names = "--no-verify",
-            description = "with --copies: only compare the bookies' lists of entries, which is fast but does not detect new corruption")
+            description =
+                    "with --copies: only compare the bookies' lists of entries, which is fast but does not detect new corruption")
     private boolean noVerify;
 
     @Option(names = "--repair", description = "with --copies: mark ledgers with missing or damaged copies for repair")
@@ -67,8 +68,8 @@ public final class AuditCommand extends ConnectedCommand {
     @Override
     protected int run(Connection connection) {
         try (RepairAccess access = connection.repairs()) {
-            boolean fine = copies ? auditCopies(access) : printStatus(access);
-            return fine ? ExitCode.OK : ExitCode.PROBLEMS;
+            boolean healthy = copies ? auditCopies(access) : printStatus(access);
+            return healthy ? ExitCode.OK : ExitCode.PROBLEMS;
         }
     }
 
@@ -140,7 +141,7 @@ public final class AuditCommand extends ConnectedCommand {
         long[] ledgers = access.home().metadata().list(access.home().loop()).join();
         LedgerTable table = new LedgerTable(access, "ledger", "bookie", "missing", "problem");
         long entries = 0;
-        int lacking = 0;
+        int underReplicated = 0;
         int marked = 0;
         try (Progress progress = new Progress("auditing", "ledgers", ledgers.length, SystemClock.INSTANCE)) {
             for (int i = 0; i < ledgers.length; i++) {
@@ -151,26 +152,26 @@ public final class AuditCommand extends ConnectedCommand {
                         entries += found.entries();
                         addRows(table, found);
                         marked += repair && audit.requestRepair(found).join() ? 1 : 0;
-                        lacking += found.whole() ? 0 : 1;
+                        underReplicated += found.whole() ? 0 : 1;
                     }
                 } catch (CompletionException failure) {
                     if (!(Futures.cause(failure) instanceof MalformedMetadataException malformed)) {
                         throw failure;
                     }
                     table.row(ledger, ledgers[i], "", "", String.valueOf(malformed.getMessage()));
-                    lacking++;
+                    underReplicated++;
                 }
                 progress.reach(i + 1);
             }
         }
-        if (lacking > 0) {
+        if (underReplicated > 0) {
             table.print(System.out, output.json());
         }
         if (marked > 0) {
-            warnIfNothingRepairs(access);
+            warnIfRepairIsOff(access);
         }
-        printSummary(ledgers.length, entries, lacking, marked);
-        return lacking == 0;
+        printSummary(ledgers.length, entries, underReplicated, marked);
+        return underReplicated == 0;
     }
 
     private static void addRows(LedgerTable table, CopyAudit.Copies found) {
@@ -182,18 +183,18 @@ public final class AuditCommand extends ConnectedCommand {
     }
 
     /** Prints a warning if repair is switched off, because requested repairs then do not start. */
-    public static void warnIfNothingRepairs(RepairAccess access) {
+    public static void warnIfRepairIsOff(RepairAccess access) {
         if (!status(access, 0).on()) {
             System.err.println("repair is switched off; nothing is copied until 'daybook cluster repair --on'");
         }
     }
 
-    private void printSummary(int ledgers, long entries, int lacking, int marked) {
+    private void printSummary(int ledgers, long entries, int underReplicated, int marked) {
         Map<String, Object> summary = new LinkedHashMap<>();
         summary.put("ledgers", ledgers);
         summary.put("sealedEntries", entries);
-        summary.put("ledgersThatLackCopies", lacking);
-        String text = "%d ledgers with %d sealed entries; %d lack copies".formatted(ledgers, entries, lacking);
+        summary.put("ledgersThatLackCopies", underReplicated);
+        String text = "%d ledgers with %d sealed entries; %d lack copies".formatted(ledgers, entries, underReplicated);
         if (repair) {
             summary.put("ledgersMarked", marked);
             text += "; %d are marked for repair".formatted(marked);

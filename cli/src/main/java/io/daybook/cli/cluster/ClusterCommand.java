@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
         subcommands = {
             ClusterCommand.Init.class,
             ClusterCommand.Bind.class,
-            ClusterCommand.Upkeep.class,
+            ClusterCommand.RunJanitor.class,
             AuditCommand.class,
             OperationsCommand.class,
             RepairCommand.class,
@@ -112,7 +112,7 @@ public final class ClusterCommand extends CommandGroup {
             description =
                     "Runs a janitor for a namespace until it is interrupted. The janitor applies retention, and deletes the ledgers of truncated and deleted streams. If several janitors run, one is elected to do the work.",
             footer = {"", "Example: daybook cluster janitor --metadata zk+hierarchical://127.0.0.1:2181/ledgers"})
-    static final class Upkeep extends ConnectedCommand {
+    static final class RunJanitor extends ConnectedCommand {
         @Mixin
         private final NamespaceOptions namespace = new NamespaceOptions();
 
@@ -123,7 +123,7 @@ public final class ClusterCommand extends CommandGroup {
 
         @Override
         protected int run(Connection connection) throws Exception {
-            try (ShutdownSignal running = new ShutdownSignal();
+            try (ShutdownSignal shutdown = new ShutdownSignal();
                     Janitor janitor = connection.janitor(namespace.root, namespace.name)) {
                 janitor.start();
                 System.err.println("running a janitor for the streams of "
@@ -132,7 +132,7 @@ public final class ClusterCommand extends CommandGroup {
                                 .resolve()
                                 .join()
                                 .root());
-                running.await();
+                shutdown.await();
             }
             return ExitCode.OK;
         }

@@ -29,7 +29,7 @@ public final class OtherCopiesCheck {
      *
      * @param lossAdvice what to do if the entries are permanently lost, as the end of a sentence
      */
-    public static void prove(RepairAccess access, BookieId bookie, OutputOptions output, String otherwise) {
+    public static void verifyBookie(RepairAccess access, BookieId bookie, OutputOptions output, String lossAdvice) {
         CopyAudit audit = new CopyAudit(access);
         CopyAudit.Named named = audit.naming(bookie).join();
         int failed = search(access, named.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
@@ -37,7 +37,7 @@ public final class OtherCopiesCheck {
             throw new CommandFailure(
                     ExitCode.REFUSED,
                     "%d ledgers may have entries that only bookie %s has intact; start the bookies that do not respond, close open ledgers, and run this command again, or, if the entries are permanently lost, %s"
-                            .formatted(failed, bookie, otherwise));
+                            .formatted(failed, bookie, lossAdvice));
         }
         if (!named.certain()) {
             throw unreadableMetadata(bookie);
@@ -51,7 +51,7 @@ public final class OtherCopiesCheck {
      * Reads one copy of every sealed entry in the cluster. If some have no intact copy, prints them and fails the command.
      * The metadata no longer says which ledgers were on {@code bookie}, but its disks may hold their last intact copy.
      */
-    public static void proveAll(RepairAccess access, BookieId bookie, OutputOptions output) {
+    public static void verifyCluster(RepairAccess access, BookieId bookie, OutputOptions output) {
         List<LedgerId> ledgers = Arrays.stream(
                         access.home().metadata().list(access.home().loop()).join())
                 .mapToObj(LedgerId::new)

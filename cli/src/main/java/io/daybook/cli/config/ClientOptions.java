@@ -57,7 +57,7 @@ public final class ClientOptions {
     /** Reads the settings. If some are invalid, the exception lists all problems. */
     public Settings read() {
         for (String key : settings.keySet()) {
-            if (!ConfigOptions.isOfClients(key)) {
+            if (!ConfigOptions.isClientSetting(key)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "--set %s: this command accepts only client settings, such as client.placement.policy=rack-aware"
@@ -96,12 +96,12 @@ public final class ClientOptions {
     }
 
     /** Returns these options as command-line arguments for a child process. */
-    public List<String> words() {
-        List<String> words = new ArrayList<>();
+    public List<String> arguments() {
+        List<String> arguments = new ArrayList<>();
         if (file != null) {
-            words.addAll(List.of("--config", file.toString()));
+            arguments.addAll(List.of("--config", file.toString()));
         }
-        settings.forEach((key, value) -> words.addAll(List.of("--set", key + "=" + value)));
-        return words;
+        settings.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
+        return arguments;
     }
 }

@@ -73,14 +73,14 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
         }
         ConfigTree built = tree.build();
         for (StockConfig.Remark problem : stock.problems()) {
-            built.problem(problem.key(), "line %d %s".formatted(problem.line(), problem.sentence()));
+            built.problem(problem.key(), "line %d %s".formatted(problem.line(), problem.message()));
         }
         return new ConfigFile(
                 built,
                 true,
                 stock.notes().stream()
                         .map(note ->
-                                "%s:%d: %s".formatted(file, note.line(), (note.key() + " " + note.sentence()).strip()))
+                                "%s:%d: %s".formatted(file, note.line(), (note.key() + " " + note.message()).strip()))
                         .toList());
     }
 

@@ -14,7 +14,10 @@ import picocli.CommandLine.Parameters;
 /** The options that configure a server: a configuration file, and overrides from {@code --set}. */
 public final class ConfigOptions {
 
-    @Option(names = "--config", paramLabel = "FILE", description = "configuration file, in YAML or in BookKeeper's format")
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "configuration file, in YAML or in BookKeeper's format")
     private @Nullable Path option;
 
     @Parameters(index = "0+", arity = "0..1", paramLabel = "FILE", description = "same as --config FILE")
@@ -30,16 +33,16 @@ public final class ConfigOptions {
      * Returns a bookie's configuration, in which {@code overrides} takes precedence over all other sources. If settings
      * are invalid, the exception lists all problems.
      */
-    public BookieConfig bookie(Map<String, String> more) {
-        return bookie(checked(more));
+    public BookieConfig bookie(Map<String, String> overrides) {
+        return bookie(openAndValidate(overrides));
     }
 
     /**
      * Returns the configuration of a bookie that is about to start. Unlike {@link #bookie(Map)}, this prints the
      * warnings about a BookKeeper configuration file on standard error.
      */
-    public BookieConfig bookieToStart(Map<String, String> more) {
-        ConfigFile opened = checked(more);
+    public BookieConfig bookieToStart(Map<String, String> overrides) {
+        ConfigFile opened = openAndValidate(overrides);
         opened.notes().forEach(System.err::println);
         BookieConfig config = bookie(opened);
         if (opened.stock()
@@ -59,16 +62,16 @@ public final class ConfigOptions {
         return BookieConfig.from(opened.tree());
     }
 
-    private ConfigFile checked(Map<String, String> more) {
-        for (String key : flags(more).keySet()) {
-            if (isOfClients(key)) {
+    private ConfigFile openAndValidate(Map<String, String> overrides) {
+        for (String key : flags(overrides).keySet()) {
+            if (isClientSetting(key)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "--set %s: this is a client setting and has no effect on a bookie; pass it to the commands that write and read"
                                 .formatted(key));
             }
         }
-        ConfigFile opened = open(more);
+        ConfigFile opened = open(overrides);
         // Client and proxy settings may be in the same file, so parse those too.
         ConfigFile.settings(opened.tree());
         opened.tree().check();
@@ -81,34 +84,34 @@ public final class ConfigOptions {
     }
 
     /** Returns the settings without validating them. Prints the warnings about a BookKeeper file on standard error. */
-    public ConfigTree tree(Map<String, String> more) {
-        ConfigFile opened = open(more);
+    public ConfigTree tree(Map<String, String> overrides) {
+        ConfigFile opened = open(overrides);
         opened.notes().forEach(System.err::println);
         return opened.tree();
     }
 
     /** Loads the file and applies the overrides, without validating the settings. */
-    ConfigFile open(Map<String, String> more) {
+    ConfigFile open(Map<String, String> overrides) {
         if (option != null && argument != null) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "two configuration files are given, %s and %s; keep one".formatted(option, argument));
         }
-        return ConfigFile.open(option != null ? option : argument, flags(more));
+        return ConfigFile.open(option != null ? option : argument, flags(overrides));
     }
 
     private static boolean isLoopback(String host) {
         return host.startsWith("127.") || host.equals("localhost") || host.equals("::1");
     }
 
-    private Map<String, String> flags(Map<String, String> more) {
+    private Map<String, String> flags(Map<String, String> overrides) {
         Map<String, String> flags = new LinkedHashMap<>(settings);
-        flags.putAll(more);
+        flags.putAll(overrides);
         return flags;
     }
 
     /** Returns whether {@code key} is a client setting. */
-    public static boolean isOfClients(String key) {
+    public static boolean isClientSetting(String key) {
         return key.startsWith("client.");
     }
 }

@@ -58,7 +58,7 @@ final class TextFile {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "%s:%d: the byte 0x%02X is not %s; save the file as UTF-8"
-                            .formatted(file, lines(text), in.get() & 0xFF, charset));
+                            .formatted(file, lastLineNumber(text), in.get() & 0xFF, charset));
         }
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
@@ -66,7 +66,7 @@ final class TextFile {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "%s:%d: %s is not allowed in a text file; remove it"
-                                .formatted(file, lines(text.substring(0, i)), WrittenValue.name(c)));
+                                .formatted(file, lastLineNumber(text.substring(0, i)), WrittenValue.name(c)));
             }
         }
         return text;
@@ -97,7 +97,7 @@ final class TextFile {
     }
 
     /** Returns the number of the line on which {@code text} ends, starting at 1. */
-    private static long lines(String text) {
+    private static long lastLineNumber(String text) {
         return 1 + text.chars().filter(c -> c == '\n').count();
     }
 }

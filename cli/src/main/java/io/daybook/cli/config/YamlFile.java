@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 /** Reads a YAML configuration file into a {@link ConfigTree}, with the line number of each setting, and writes one. */
 final class YamlFile {
     // The maximum nesting depth of sections. No setting is even half as deep.
-    private static final int SECTIONS_MAX = 10;
-    private static final Pattern TAB_FIRST = Pattern.compile("^ *\t[ \t]*[^\\s#]");
+    private static final int DEPTH_MAX = 10;
+    private static final Pattern TAB_INDENT = Pattern.compile("^ *\t[ \t]*[^\\s#]");
 
     private final Path file;
     private final ConfigTree.Builder tree;
@@ -46,7 +46,7 @@ final class YamlFile {
             new YamlFile(file, tree).document(yaml);
         } catch (JsonProcessingException e) {
             int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
-            int tab = tabbed(text, line);
+            int tab = firstTabIndentedLine(text, line);
             if (tab > 0) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
@@ -71,10 +71,10 @@ final class YamlFile {
     /**
      * Returns the number of the first line, up to line {@code last + 1}, that is indented with a tab, or 0 if none is.
      */
-    private static int tabbed(String text, int last) {
+    private static int firstTabIndentedLine(String text, int last) {
         List<String> lines = text.lines().limit(last + 1L).toList();
         for (int i = 0; i < lines.size(); i++) {
-            if (TAB_FIRST.matcher(lines.get(i)).find()) {
+            if (TAB_INDENT.matcher(lines.get(i)).find()) {
                 return i + 1;
             }
         }
@@ -88,22 +88,22 @@ final class YamlFile {
             return;
         }
         if (first != JsonToken.START_OBJECT) {
-            throw wrong(yaml, "expected keys with values, such as 'memory: 512MiB', with a space after the colon");
+            throw failure(yaml, "expected keys with values, such as 'memory: 512MiB', with a space after the colon");
         }
         section(yaml, "", 0);
         if (yaml.nextToken() != null) {
-            throw wrong(yaml, "a configuration file must be a single YAML document; remove the second one");
+            throw failure(yaml, "a configuration file must be a single YAML document; remove the second one");
         }
     }
 
     private void section(YAMLParser yaml, String prefix, int depth) throws IOException {
-        if (depth > SECTIONS_MAX) {
-            throw wrong(yaml, "'%s' is nested more deeply than any setting; check the indentation".formatted(prefix));
+        if (depth > DEPTH_MAX) {
+            throw failure(yaml, "'%s' is nested more deeply than any setting; check the indentation".formatted(prefix));
         }
         while (yaml.nextToken() == JsonToken.FIELD_NAME) {
             String path = prefix + key(yaml);
             if (!seen.add(path)) {
-                throw wrong(yaml, "'%s' is given twice; keep one".formatted(path));
+                throw failure(yaml, "'%s' is given twice; keep one".formatted(path));
             }
             int line = line(yaml);
             JsonToken value = yaml.nextToken();
@@ -125,7 +125,7 @@ final class YamlFile {
         List<String> items = new ArrayList<>();
         while (yaml.nextToken() != JsonToken.END_ARRAY) {
             if (!yaml.currentToken().isScalarValue()) {
-                throw wrong(yaml, "the list '%s' may only hold plain values".formatted(path));
+                throw failure(yaml, "the list '%s' may only hold plain values".formatted(path));
             }
             items.add(value(yaml, path));
         }
@@ -138,19 +138,20 @@ final class YamlFile {
      */
     private String key(YAMLParser yaml) throws IOException {
         String name = yaml.currentName();
-        int odd = name.chars().filter(c -> c <= ' ' || c >= 0x7f).findFirst().orElse(0);
-        if (odd != 0) {
-            throw wrong(
+        int invalidCharacter =
+                name.chars().filter(c -> c <= ' ' || c >= 0x7f).findFirst().orElse(0);
+        if (invalidCharacter != 0) {
+            throw failure(
                     yaml,
                     "the key '%s' has the character %s, which is not allowed in keys; retype it"
-                            .formatted(name, WrittenValue.name(odd)));
+                            .formatted(name, WrittenValue.name(invalidCharacter)));
         }
         return name;
     }
 
     private String value(YAMLParser yaml, String path) throws IOException {
         if (yaml.isCurrentAlias()) {
-            throw wrong(yaml, "'%s' refers to *%s; write the value itself".formatted(path, yaml.getText()));
+            throw failure(yaml, "'%s' refers to *%s; write the value itself".formatted(path, yaml.getText()));
         }
         return yaml.getText();
     }
@@ -159,15 +160,15 @@ final class YamlFile {
         return yaml.currentTokenLocation().getLineNr();
     }
 
-    private CommandFailure wrong(JsonParser yaml, String sentence) {
-        return new CommandFailure(ExitCode.USAGE, "%s:%d: %s".formatted(file, line(yaml), sentence));
+    private CommandFailure failure(JsonParser yaml, String message) {
+        return new CommandFailure(ExitCode.USAGE, "%s:%d: %s".formatted(file, line(yaml), message));
     }
 
     /** Returns the text of a YAML file that contains {@code settings}. */
     static String write(List<ConfigSetting> settings) throws IOException {
         StringWriter text = new StringWriter();
-        TreeMap<String, ConfigSetting> left = new TreeMap<>();
-        settings.forEach(setting -> left.put(setting.path(), setting));
+        TreeMap<String, ConfigSetting> sorted = new TreeMap<>();
+        settings.forEach(setting -> sorted.put(setting.path(), setting));
         YAMLFactory factory = YAMLFactory.builder()
                 .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
                 .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
@@ -175,7 +176,7 @@ final class YamlFile {
         try (JsonGenerator yaml = factory.createGenerator(text)) {
             List<String> open = List.of();
             yaml.writeStartObject();
-            for (ConfigSetting setting : left.values()) {
+            for (ConfigSetting setting : sorted.values()) {
                 List<String> names = List.of(setting.path().split("\\."));
                 List<String> sections = names.subList(0, names.size() - 1);
                 int shared = 0;

@@ -65,9 +65,9 @@ public final class Connection implements AutoCloseable {
 
     public static Connection open(String uri, ClientConfig config, WriterConfig streams) {
         MetadataUri parsed = parse(uri);
-        ClientConfig secured = secured(parsed, config);
+        ClientConfig withDevTls = withDevTls(parsed, config);
         try {
-            return new Connection(Cluster.open(parsed, secured).join(), secured, streams);
+            return new Connection(Cluster.open(parsed, withDevTls).join(), withDevTls, streams);
         } catch (CompletionException e) {
             if (Futures.cause(e) instanceof MetaException refused && refused.kind() == MetaException.Kind.REFUSED) {
                 throw refused;
@@ -81,11 +81,11 @@ public final class Connection implements AutoCloseable {
             String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
         MetadataUri parsed = parse(uri);
         try {
-            return ProxyProcess.start(new ProxyProcess.Config(parsed, secured(parsed, client), namespace, proxy));
+            return ProxyProcess.start(new ProxyProcess.Config(parsed, withDevTls(parsed, client), namespace, proxy));
         } catch (CompletionException e) {
-            boolean silent =
+            boolean unavailable =
                     Futures.cause(e) instanceof MetaException meta && meta.kind() == MetaException.Kind.UNAVAILABLE;
-            throw silent ? unreachable(parsed, e) : e;
+            throw unavailable ? unreachable(parsed, e) : e;
         }
     }
 
@@ -97,7 +97,7 @@ public final class Connection implements AutoCloseable {
         }
     }
 
-    private static ClientConfig secured(MetadataUri uri, ClientConfig config) {
+    private static ClientConfig withDevTls(MetadataUri uri, ClientConfig config) {
         return config.tls().on() ? config : config.withTls(DevDiscovery.tls(uri.toString()));
     }
 
@@ -224,7 +224,7 @@ public final class Connection implements AutoCloseable {
     }
 
     /** Waits for {@code future} and returns its result, or null if the ledger no longer exists. */
-    public static <T> @Nullable T unlessGone(CompletableFuture<T> future) {
+    public static <T> @Nullable T joinUnlessDeleted(CompletableFuture<T> future) {
         try {
             return future.join();
         } catch (CompletionException e) {

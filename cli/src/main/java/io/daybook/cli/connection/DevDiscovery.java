@@ -42,10 +42,10 @@ public final class DevDiscovery {
 
     /** Returns the path of the pointer file. */
     public static Path file() {
-        return folder().resolve("dev");
+        return runtimeDirectory().resolve("dev");
     }
 
-    private static Path folder() {
+    private static Path runtimeDirectory() {
         String runtime = Objects.requireNonNullElse(System.getenv("XDG_RUNTIME_DIR"), "");
         if (runtime.startsWith("/")) {
             return Path.of(runtime, "daybook");
@@ -78,22 +78,23 @@ public final class DevDiscovery {
             endpoints.put("certificates", certificates.toAbsolutePath().toString());
         }
         replace(data.resolve("endpoints.json"), JsonOutput.line(endpoints) + "\n");
-        Path note = file();
-        if (!Files.isDirectory(folder())) {
+        Path pointer = file();
+        if (!Files.isDirectory(runtimeDirectory())) {
             Directories.make(
-                    folder(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                    runtimeDirectory(),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         }
-        replace(note, data.toAbsolutePath() + "\n");
+        replace(pointer, data.toAbsolutePath() + "\n");
     }
 
     /** Removes the files that {@link #write} wrote. The pointer file is kept if another cluster has replaced it. */
     public static void remove(Path data) throws IOException {
-        Path note = file();
-        if (Files.exists(note)
-                && Files.readString(note, StandardCharsets.UTF_8)
+        Path pointer = file();
+        if (Files.exists(pointer)
+                && Files.readString(pointer, StandardCharsets.UTF_8)
                         .strip()
                         .equals(data.toAbsolutePath().toString())) {
-            Files.delete(note);
+            Files.delete(pointer);
         }
         Files.deleteIfExists(data.resolve("endpoints.json"));
     }
@@ -101,12 +102,12 @@ public final class DevDiscovery {
     /** Returns the endpoints of the running {@code dev} cluster, or null if none is running. */
     public static @Nullable Endpoints running() {
         try {
-            Path note = file();
-            if (!Files.exists(note)) {
+            Path pointer = file();
+            if (!Files.exists(pointer)) {
                 return null;
             }
             Path endpoints = Path.of(
-                            Files.readString(note, StandardCharsets.UTF_8).strip())
+                            Files.readString(pointer, StandardCharsets.UTF_8).strip())
                     .resolve("endpoints.json");
             if (!Files.exists(endpoints)) {
                 return null;
@@ -117,7 +118,8 @@ public final class DevDiscovery {
             throw unreadable("it does not contain a valid path", e);
         } catch (IOException e) {
             throw unreadable(
-                    e instanceof JsonProcessingException ? "its endpoints.json is not valid JSON" : FileReason.of(e), e);
+                    e instanceof JsonProcessingException ? "its endpoints.json is not valid JSON" : FileReason.of(e),
+                    e);
         }
     }
 
@@ -129,14 +131,14 @@ public final class DevDiscovery {
         Endpoints dev = running();
         return dev == null || dev.certificates() == null || !dev.metadata().equals(metadata)
                 ? TlsSettings.OFF
-                : DevCertificates.ofCommands(dev.certificates());
+                : DevCertificates.clientSettings(dev.certificates());
     }
 
-    private static CommandFailure unreadable(String why, Exception cause) {
+    private static CommandFailure unreadable(String reason, Exception cause) {
         return new CommandFailure(
                 ExitCode.FAILED,
                 "cannot find the dev cluster through %s (%s); select the cluster with --metadata"
-                        .formatted(file(), why),
+                        .formatted(file(), reason),
                 cause);
     }
 

@@ -70,7 +70,7 @@ public final class DemoCommand implements Callable<Integer> {
         ClientConfig config = client.read().client();
         DemoRecords input = DemoRecords.find();
         // The shutdown signal is closed last, so that the cluster's files are deleted before the process exits.
-        try (ShutdownSignal ending = new ShutdownSignal();
+        try (ShutdownSignal shutdown = new ShutdownSignal();
                 EmbeddedBookies cluster = EmbeddedBookies.start(BOOKIES);
                 Connection connection = Connection.open(cluster.uri().toString(), config);
                 @Nullable
@@ -83,19 +83,19 @@ public final class DemoCommand implements Callable<Integer> {
                         : ProxyClient.connect("daybook://" + server.address()).join()) {
             cluster.ended().exceptionally(failure -> {
                 // Only print the reason. Operations that depend on the cluster fail on their own.
-                say(String.valueOf(failure.getMessage()));
+                printStatus(String.valueOf(failure.getMessage()));
                 return null;
             });
-            say("%d bookies%s and ZooKeeper run in this process; records are %s"
+            printStatus("%d bookies%s and ZooKeeper run in this process; records are %s"
                     .formatted(BOOKIES, proxy ? ", a proxy" : "", input.source()));
-            Result result = run(ending, cluster, connection, namespace, input);
+            Result result = run(shutdown, cluster, connection, namespace, input);
             print(result);
             return result.verified() ? ExitCode.OK : ExitCode.PROBLEMS;
         }
     }
 
     private Result run(
-            ShutdownSignal ending,
+            ShutdownSignal shutdown,
             EmbeddedBookies cluster,
             Connection connection,
             Namespace namespace,
@@ -119,16 +119,16 @@ public final class DemoCommand implements Callable<Integer> {
         String stopped = "";
         try (Progress progress = new Progress("writing", "records", RECORDS, SystemClock.INSTANCE)) {
             for (int i = 0; i < RECORDS; i++) {
-                if (ending.told()) {
+                if (shutdown.received()) {
                     throw CommandFailure.quiet(ExitCode.INTERRUPTED, "interrupted");
                 }
                 byte[] line = lines.get(i % lines.size());
-                inFlight.awaitRoom(line.length);
+                inFlight.awaitCapacity(line.length);
                 in.add(line);
                 inFlight.add(line.length, writer.append(LogRecord.of(line)));
                 progress.step(1);
                 if (i == RECORDS / 2) {
-                    stopped = stopOne(cluster, connection, namespace);
+                    stopped = crashOneBookie(cluster, connection, namespace);
                 }
             }
             inFlight.drain();
@@ -184,7 +184,7 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     /** Crashes a bookie in the ensemble of the open segment: nothing is flushed, and its connections are reset. */
-    private String stopOne(EmbeddedBookies cluster, Connection connection, Namespace namespace) {
+    private String crashOneBookie(EmbeddedBookies cluster, Connection connection, Namespace namespace) {
         List<StreamInfo.Segment> segments = namespace.describe(STREAM).join().segments();
         LedgerId open = new LedgerId(segments.get(segments.size() - 1).ledger());
         BookieId bookie = connection
@@ -195,7 +195,7 @@ public final class DemoCommand implements Callable<Integer> {
                 .bookies()
                 .get(0);
         cluster.crash(cluster.numberOf(bookie));
-        say("crashed bookie %s, which was in the ensemble of the open ledger %s".formatted(bookie, open));
+        printStatus("crashed bookie %s, which was in the ensemble of the open ledger %s".formatted(bookie, open));
         return bookie.value();
     }
 
@@ -245,7 +245,7 @@ public final class DemoCommand implements Callable<Integer> {
                 result.digestOut());
     }
 
-    private void say(String sentence) {
-        System.err.println(sentence);
+    private void printStatus(String message) {
+        System.err.println(message);
     }
 }

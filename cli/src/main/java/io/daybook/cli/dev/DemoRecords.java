@@ -25,7 +25,7 @@ record DemoRecords(List<byte[]> lines, String source) {
     static final int LINE_BYTES_MAX = 64 << 10;
     // The total is limited because all lines are kept in memory.
     private static final long TEXT_BYTES_MAX = 64 << 20;
-    private static final Set<String> ENDINGS =
+    private static final Set<String> TEXT_EXTENSIONS =
             Set.of("java", "md", "xml", "proto", "yaml", "json", "properties", "config");
 
     /** Finds the lines, using the source tree that the launcher script passes in {@code daybook.home}. */
@@ -50,24 +50,25 @@ record DemoRecords(List<byte[]> lines, String source) {
                 return new DemoRecords(lines, "the lines of standard input");
             }
         }
-        return new DemoRecords(madeUp(), "a generated text");
+        return new DemoRecords(generated(), "a generated text");
     }
 
     private static List<byte[]> ofTree(Path root) throws IOException {
         List<Path> files = new ArrayList<>();
         Files.walkFileTree(root, new SimpleFileVisitor<>() {
             @Override
-            public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-                String name =
-                        folder.getFileName() == null ? "" : folder.getFileName().toString();
-                boolean skip = !folder.equals(root) && (name.startsWith(".") || name.equals("target"));
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                String name = directory.getFileName() == null
+                        ? ""
+                        : directory.getFileName().toString();
+                boolean skip = !directory.equals(root) && (name.startsWith(".") || name.equals("target"));
                 return skip ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
             }
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                 String name = file.getFileName().toString();
-                if (ENDINGS.contains(name.substring(name.lastIndexOf('.') + 1))) {
+                if (TEXT_EXTENSIONS.contains(name.substring(name.lastIndexOf('.') + 1))) {
                     files.add(file);
                 }
                 return FileVisitResult.CONTINUE;
@@ -109,7 +110,7 @@ record DemoRecords(List<byte[]> lines, String source) {
         return bytes;
     }
 
-    private static List<byte[]> madeUp() {
+    private static List<byte[]> generated() {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
             String line = "line %s of a generated text: %x".formatted(i, i * 0x9E3779B97F4A7C15L);

@@ -70,7 +70,8 @@ public final class DevCommand implements Callable<Integer> {
             names = "--bookie-port",
             paramLabel = "P0",
             defaultValue = "0",
-            description = "port of the first bookie, with the other bookies on the following ports (default: any free ports)")
+            description =
+                    "port of the first bookie, with the other bookies on the following ports (default: any free ports)")
     private int bookiePort;
 
     @Option(
@@ -107,38 +108,38 @@ public final class DevCommand implements Callable<Integer> {
             throw new CommandFailure(ExitCode.USAGE, "--http-port and --set proxy.port are the same setting; keep one");
         }
         Ports.check("--bookie-port", bookiePort == 0 ? 0 : bookiePort + bookies - 1);
-        ClientOptions.Settings upkeep = ClientOptions.of(ofClients(true));
+        ClientOptions.Settings clientSettings = ClientOptions.of(selectSettings(true));
         boolean temporary = data == null;
-        Path folder = data == null ? Files.createTempDirectory("daybook-dev-") : data.toAbsolutePath();
-        try (ShutdownSignal running = new ShutdownSignal()) {
+        Path directory = data == null ? Files.createTempDirectory("daybook-dev-") : data.toAbsolutePath();
+        try (ShutdownSignal shutdown = new ShutdownSignal()) {
             try {
-                run(running, folder, upkeep);
+                run(shutdown, directory, clientSettings);
             } finally {
                 if (temporary) {
-                    FileTrees.delete(folder);
+                    FileTrees.delete(directory);
                 }
             }
         }
         return ExitCode.OK;
     }
 
-    private void run(ShutdownSignal running, Path folder, ClientOptions.Settings upkeep) throws Exception {
-        DevCertificates certificates = tls ? DevCertificates.in(folder.resolve("certificates")) : null;
+    private void run(ShutdownSignal shutdown, Path directory, ClientOptions.Settings clientSettings) throws Exception {
+        DevCertificates certificates = tls ? DevCertificates.openOrCreate(directory.resolve("certificates")) : null;
         EmbeddedBookies.Options options = EmbeddedBookies.Options.of(bookies)
-                .in(folder)
+                .in(directory)
                 .ports(zooKeeperPort, bookiePort)
-                .tuned(chosen -> tune(chosen, certificates));
+                .tuned(chosen -> bookieConfig(chosen, certificates));
         ClientConfig client = certificates == null
-                ? upkeep.client()
-                : upkeep.client().withTls(DevCertificates.ofCommands(certificates.folder()));
-        LastAddress last = new LastAddress(folder.resolve("proxy-endpoint"));
-        ProxyConfig proxyConfig = proxyConfig(folder, httpPort != 0 ? httpPort : last.freePort());
-        try (Admins admins = new Admins();
+                ? clientSettings.client()
+                : clientSettings.client().withTls(DevCertificates.clientSettings(certificates.directory()));
+        LastAddress last = new LastAddress(directory.resolve("proxy-endpoint"));
+        ProxyConfig proxyConfig = proxyConfig(directory, httpPort != 0 ? httpPort : last.freePort());
+        try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
                 ProxyProcess proxy = Connection.startProxy(
                         cluster.uri().toString(),
                         client,
-                        NamespaceConfig.DEFAULT.withWriter(upkeep.streams()),
+                        NamespaceConfig.DEFAULT.withWriter(clientSettings.streams()),
                         proxyConfig)) {
             admins.serve(cluster);
             last.note(proxy.address());
@@ -147,25 +148,25 @@ public final class DevCommand implements Callable<Integer> {
             String uri = cluster.uri().toString();
             String http = proxy.address().toString();
             String proxyAdmin = proxy.adminAddress().toString();
-            boolean noted = note(folder, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
+            boolean published = publish(directory, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
             output.ready(uri, http, addresses);
             System.err.println("the console is at http://%s/".formatted(proxyAdmin));
             try {
-                running.await(cluster.ended());
+                shutdown.await(cluster.ended());
             } finally {
-                if (noted) {
-                    DevDiscovery.remove(folder);
+                if (published) {
+                    DevDiscovery.remove(directory);
                 }
             }
         }
     }
 
     /** Returns the proxy's configuration: the {@code proxy.*} settings of the command line over this command's defaults. */
-    private ProxyConfig proxyConfig(Path folder, int port) {
+    private ProxyConfig proxyConfig(Path directory, int port) {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("proxy.port", Integer.toString(port));
         flags.put("proxy.idle-release", IDLE_RELEASE);
-        flags.put("proxy.admin.folder", folder.toString());
+        flags.put("proxy.admin.folder", directory.toString());
         settings.forEach((key, value) -> {
             if (key.startsWith("proxy.")) {
                 flags.put(key, value);
@@ -178,7 +179,7 @@ public final class DevCommand implements Callable<Integer> {
     }
 
     /** The admin HTTP servers of the bookies, in the order of the bookies. */
-    private static final class Admins implements AutoCloseable {
+    private static final class AdminServers implements AutoCloseable {
         private final List<BookieAdmin> all = new ArrayList<>();
 
         /**
@@ -216,8 +217,8 @@ public final class DevCommand implements Callable<Integer> {
      * Publishes the cluster's endpoints for other commands, and returns whether that succeeded. A failure is only a
      * warning, because the cluster can still be selected with {@code --metadata}.
      */
-    private static boolean note(
-            Path folder,
+    private static boolean publish(
+            Path directory,
             String uri,
             String http,
             String proxyAdmin,
@@ -226,13 +227,13 @@ public final class DevCommand implements Callable<Integer> {
             @Nullable DevCertificates certificates) {
         try {
             DevDiscovery.write(
-                    folder,
+                    directory,
                     uri,
                     http,
                     proxyAdmin,
                     addresses,
                     admins,
-                    certificates == null ? null : certificates.folder());
+                    certificates == null ? null : certificates.directory());
             return true;
         } catch (IOException e) {
             System.err.println(
@@ -243,7 +244,7 @@ public final class DevCommand implements Callable<Integer> {
     }
 
     /** Returns a bookie's configuration: the command line's settings over those that the embedded cluster chose. */
-    private BookieConfig tune(BookieConfig chosen, @Nullable DevCertificates certificates) {
+    private BookieConfig bookieConfig(BookieConfig chosen, @Nullable DevCertificates certificates) {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("bookie.port", Integer.toString(chosen.bind().port()));
         flags.put("bookie.journal.directory", chosen.journal().directory().toString());
@@ -253,15 +254,15 @@ public final class DevCommand implements Callable<Integer> {
         flags.put("metadata.uri", chosen.metadata().toString());
         flags.put("memory", chosen.memory().toString());
         if (certificates != null) {
-            flags.putAll(certificates.ofBookie(chosen.layout()));
+            flags.putAll(certificates.nextBookieSettings(chosen.layout()));
         }
-        flags.putAll(ofClients(false));
+        flags.putAll(selectSettings(false));
         return new ConfigOptions().bookie(flags);
     }
 
-    private Map<String, String> ofClients(boolean wanted) {
-        Map<String, String> some = new LinkedHashMap<>(settings);
-        some.keySet().removeIf(key -> ConfigOptions.isOfClients(key) != wanted);
-        return some;
+    private Map<String, String> selectSettings(boolean forClient) {
+        Map<String, String> selected = new LinkedHashMap<>(settings);
+        selected.keySet().removeIf(key -> ConfigOptions.isClientSetting(key) != forClient);
+        return selected;
     }
 }

@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
  */
 @Command(
         name = "package",
-        description = "Builds the release artifacts: an archive, a Debian package and a Maven repository. Available only in the source tree.",
+        description =
+                "Builds the release artifacts: an archive, a Debian package and a Maven repository. Available only in the source tree.",
         footer = {"", "Example: ./daybook package"})
 public final class PackageCommand implements Callable<Integer> {
 

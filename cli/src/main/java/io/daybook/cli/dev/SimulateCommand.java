@@ -30,8 +30,8 @@ import picocli.CommandLine.Option;
             "          daybook simulate --mutants"
         })
 public final class SimulateCommand implements Callable<Integer> {
-    private static final long RUNS = 1000;
-    private static final long MUTANT_RUNS = 1_000_000;
+    private static final long DEFAULT_RUNS = 1000;
+    private static final long DEFAULT_MUTANT_RUNS = 1_000_000;
 
     @Option(
             names = "--layer",
@@ -75,7 +75,8 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(
             names = "--threads",
             paramLabel = "N",
-            description = "number of schedules to run in parallel, which does not affect the results (default: one per core)")
+            description =
+                    "number of schedules to run in parallel, which does not affect the results (default: one per core)")
     private int threads = Runtime.getRuntime().availableProcessors();
 
     @Mixin
@@ -97,19 +98,20 @@ public final class SimulateCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.USAGE, "--replay already identifies a schedule; omit --seed, --runs and --mutants");
         }
-        boolean one = seed != null && runs == null && !mutants;
+        boolean singleSeed = seed != null && runs == null && !mutants;
         long first = seed == null ? 1 : seed;
-        long count = replay != null || one ? 1 : runs != null ? runs : mutants ? MUTANT_RUNS : RUNS;
-        List<String> words = new ArrayList<>(List.of(layer, scenario, Integer.toString(threads)));
+        long count =
+                replay != null || singleSeed ? 1 : runs != null ? runs : mutants ? DEFAULT_MUTANT_RUNS : DEFAULT_RUNS;
+        List<String> arguments = new ArrayList<>(List.of(layer, scenario, Integer.toString(threads)));
         if (replay != null) {
-            words.addAll(List.of("replay", replay));
-        } else if (one) {
-            words.addAll(List.of("seed", Long.toString(first)));
+            arguments.addAll(List.of("replay", replay));
+        } else if (singleSeed) {
+            arguments.addAll(List.of("seed", Long.toString(first)));
         } else {
-            words.addAll(List.of(mutants ? "mutants" : "run", Long.toString(count), Long.toString(first)));
+            arguments.addAll(List.of(mutants ? "mutants" : "run", Long.toString(count), Long.toString(first)));
         }
         PrintStream report = output.json() ? System.err : System.out;
-        int code = simulator.run(report, System.err, words.toArray(String[]::new));
+        int code = simulator.run(report, System.err, arguments.toArray(String[]::new));
         if (output.json()) {
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("layer", layer);

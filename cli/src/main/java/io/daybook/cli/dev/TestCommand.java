@@ -18,7 +18,8 @@ public final class TestCommand implements Callable<Integer> {
 
     @Option(
             names = "--all",
-            description = "also run the long tests, the tests that need external tools, and the benchmarks that have thresholds")
+            description =
+                    "also run the long tests, the tests that need external tools, and the benchmarks that have thresholds")
     private boolean all;
 
     @Override

@@ -61,12 +61,12 @@ public final class TutorialCommand implements Callable<Integer> {
         }
         // The shutdown signal is closed last, so that the cluster's files are deleted before the process exits. After
         // Ctrl-C the lesson, which takes only seconds, runs to its end.
-        try (ShutdownSignal ending = new ShutdownSignal();
+        try (ShutdownSignal shutdown = new ShutdownSignal();
                 EmbeddedBookies cluster = EmbeddedBookies.start(3)) {
             try {
                 LESSONS.get(chosen - 1).program().run(cluster.uri().toString());
             } catch (Exception failure) {
-                if (ending.told()) {
+                if (shutdown.received()) {
                     // The signal has also stopped the lesson's child process, so the failure is only a consequence of
                     // it.
                     throw CommandFailure.quiet(ExitCode.INTERRUPTED, String.valueOf(failure.getMessage()));

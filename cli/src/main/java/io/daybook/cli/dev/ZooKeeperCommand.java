@@ -23,11 +23,7 @@ import picocli.CommandLine.Option;
         })
 public final class ZooKeeperCommand implements Callable<Integer> {
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            required = true,
-            description = "data directory; created if missing")
+    @Option(names = "--data", paramLabel = "DIR", required = true, description = "data directory; created if missing")
     private Path data = Path.of("");
 
     @Option(
@@ -42,10 +38,10 @@ public final class ZooKeeperCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (ShutdownSignal running = new ShutdownSignal();
+        try (ShutdownSignal shutdown = new ShutdownSignal();
                 EmbeddedZooKeeper server = EmbeddedZooKeeper.start(data, Ports.check("--port", port))) {
             output.ready(server.uri().toString());
-            running.await(server.ended());
+            shutdown.await(server.ended());
         }
         return ExitCode.OK;
     }

@@ -72,14 +72,14 @@ public final class ImportJob implements AutoCloseable {
 
     /** Stops reading because the writer has failed. */
     public void fail(Throwable failure) {
-        noteLoss(failure);
+        recordLoss(failure);
         input.stop(new CompletionException(Futures.cause(failure)));
     }
 
     /**
      * Records whether a failure of the writer means that acknowledged records are lost, or that the stream is deleted.
      */
-    public synchronized void noteLoss(@Nullable Throwable failure) {
+    public synchronized void recordLoss(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             acknowledgedLost |= cause instanceof StreamException.DataLost;
             streamDeleted |= cause instanceof StreamException.Deleted;
@@ -88,7 +88,7 @@ public final class ImportJob implements AutoCloseable {
 
     /** Waits for space, then starts the append of input line {@code line}. Throws if an earlier append has failed. */
     public void append(long line, int bytes, Supplier<CompletableFuture<?>> start) throws InterruptedException {
-        inFlight.awaitRoom(bytes);
+        inFlight.awaitCapacity(bytes);
         inFlight.add(bytes, start.get().whenComplete((result, failure) -> onOutcome(line, failure)));
         nextLine = line + 1;
     }

@@ -17,13 +17,13 @@ public final class InFlightAppends {
     private static final int OVERHEAD_BYTES = 1 << 10;
     private static final int BYTES_MAX = 16 << 20;
 
-    private static final long NOTICE_SECONDS = 5;
+    private static final long STALL_WARNING_SECONDS = 5;
 
     private final Semaphore free = new Semaphore(BYTES_MAX);
     private final int weightMin;
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     // Accessed only by the appending thread.
-    private boolean noticed;
+    private boolean stallReported;
 
     public InFlightAppends() {
         this(BYTES_MAX / OVERHEAD_BYTES);
@@ -39,7 +39,7 @@ public final class InFlightAppends {
      * Blocks until a record of {@code bytes} fits within the limit. Call it before starting the append. Throws the
      * first failure of an earlier append, if there is one.
      */
-    public void awaitRoom(int bytes) throws InterruptedException {
+    public void awaitCapacity(int bytes) throws InterruptedException {
         acquire(weight(bytes));
         if (failure.get() != null) {
             free.release(weight(bytes));
@@ -72,13 +72,13 @@ public final class InFlightAppends {
     /** Acquires permits. Prints a warning, once, if no append completes for several seconds. */
     private void acquire(int permits) throws InterruptedException {
         int before = free.availablePermits();
-        while (!free.tryAcquire(permits, NOTICE_SECONDS, TimeUnit.SECONDS)) {
+        while (!free.tryAcquire(permits, STALL_WARNING_SECONDS, TimeUnit.SECONDS)) {
             int now = free.availablePermits();
-            if (now == before && !noticed) {
-                noticed = true;
+            if (now == before && !stallReported) {
+                stallReported = true;
                 System.err.printf(
                         "nothing was acknowledged for %d s; still trying: are enough bookies up ('daybook bookie list')?%n",
-                        NOTICE_SECONDS);
+                        STALL_WARNING_SECONDS);
             }
             before = now;
         }

@@ -12,7 +12,7 @@ public final class LineReader {
     private final InputStream in;
     private final int lineBytesMax;
     private final byte[] buffer = new byte[64 << 10];
-    private final ByteArrayOutputStream begun = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream currentLine = new ByteArrayOutputStream();
 
     private int position;
     private int limit;
@@ -20,7 +20,7 @@ public final class LineReader {
     // The number of lines that end with a carriage return.
     private long carriageReturns;
     // Whether the first line starts with a UTF-8 byte-order mark.
-    private boolean marked;
+    private boolean hasByteOrderMark;
     private boolean ended;
 
     /** Creates a reader that rejects lines longer than {@code lineBytesMax} bytes. */
@@ -35,24 +35,24 @@ public final class LineReader {
      * @throws CommandFailure if the line is too long
      */
     public byte @Nullable [] next() throws IOException {
-        begun.reset();
+        currentLine.reset();
         while (true) {
             for (int i = position; i < limit; i++) {
                 if (buffer[i] == '\n') {
-                    take(i);
+                    copyUpTo(i);
                     position = i + 1;
                     return line();
                 }
             }
-            boolean some = position < limit || begun.size() > 0;
-            take(limit);
+            boolean hasPartialLine = position < limit || currentLine.size() > 0;
+            copyUpTo(limit);
             position = 0;
             limit = ended ? -1 : in.read(buffer);
             if (limit < 0) {
                 limit = 0;
                 // Remember the end of input, because a terminal would accept more input after it.
                 ended = true;
-                if (!some) {
+                if (!hasPartialLine) {
                     return null;
                 }
                 return line();
@@ -74,29 +74,29 @@ public final class LineReader {
      * Warns on standard error if the lines contain carriage returns or a byte-order mark, which are probably
      * unintended.
      */
-    public void printRemark() {
-        String remark = remark();
-        if (remark != null) {
-            System.err.println(remark);
+    public void printWarning() {
+        String warning = warning();
+        if (warning != null) {
+            System.err.println(warning);
         }
     }
 
-    private @Nullable String remark() {
+    private @Nullable String warning() {
         if (lines > 0 && carriageReturns == lines) {
             return "the input has Windows line endings, so each record ends with a carriage return; to remove them, pipe the input through 'tr -d \"\\r\"'";
         }
-        return marked
+        return hasByteOrderMark
                 ? "the input starts with a byte-order mark, which is now part of the first record; to remove it, use 'tail -c +4 FILE'"
                 : null;
     }
 
     private byte[] line() {
-        byte[] line = begun.toByteArray();
+        byte[] line = currentLine.toByteArray();
         lines++;
         if (line.length > 0 && line[line.length - 1] == '\r') {
             carriageReturns++;
         }
-        marked |= lines == 1
+        hasByteOrderMark |= lines == 1
                 && line.length >= 3
                 && line[0] == (byte) 0xEF
                 && line[1] == (byte) 0xBB
@@ -104,13 +104,13 @@ public final class LineReader {
         return line;
     }
 
-    private void take(int end) {
-        if (begun.size() + end - position > lineBytesMax) {
+    private void copyUpTo(int end) {
+        if (currentLine.size() + end - position > lineBytesMax) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
                     "line %d is longer than %d bytes, the maximum size of a record; split it"
                             .formatted(lines + 1, lineBytesMax));
         }
-        begun.write(buffer, position, end - position);
+        currentLine.write(buffer, position, end - position);
     }
 }

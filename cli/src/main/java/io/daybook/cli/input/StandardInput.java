@@ -15,7 +15,7 @@ import java.util.Locale;
  * bytes, because those also occur inside its characters.
  */
 public final class StandardInput extends FilterInputStream {
-    private boolean begun;
+    private boolean firstReadDone;
 
     StandardInput(InputStream from) {
         super(from);
@@ -36,19 +36,21 @@ public final class StandardInput extends FilterInputStream {
     public int read(byte[] into, int offset, int length) {
         try {
             int count = super.read(into, offset, length);
-            if (!begun && count >= 4 && wide(into, offset)) {
+            if (!firstReadDone && count >= 4 && hasWideByteOrderMark(into, offset)) {
                 throw new CommandFailure(
                         ExitCode.REFUSED,
                         "standard input is UTF-16 or UTF-32 text, which cannot be split into lines; convert it first, for example with"
                                 + " iconv -f UTF-16 -t UTF-8");
             }
-            begun = true;
+            firstReadDone = true;
             return count;
         } catch (IOException e) {
             String reason = String.valueOf(e.getMessage());
             if (reason.toLowerCase(Locale.ROOT).contains("bad file descriptor")) {
                 throw new CommandFailure(
-                        ExitCode.USAGE, "standard input is closed; pipe the input to the command, or use </dev/null for empty input", e);
+                        ExitCode.USAGE,
+                        "standard input is closed; pipe the input to the command, or use </dev/null for empty input",
+                        e);
             }
             throw new CommandFailure(ExitCode.FAILED, "cannot read standard input (%s)".formatted(reason), e);
         }
@@ -57,7 +59,7 @@ public final class StandardInput extends FilterInputStream {
     /**
      * Returns whether the bytes start with a UTF-32 byte-order mark, or with a UTF-16 one and a single-byte character.
      */
-    private static boolean wide(byte[] bytes, int at) {
+    private static boolean hasWideByteOrderMark(byte[] bytes, int at) {
         int first = ByteBuffer.wrap(bytes, at, 4).getInt();
         return (first & 0xFFFF00FF) == 0xFFFE0000 || (first & 0xFFFFFF00) == 0xFEFF0000 || first == 0x0000FEFF;
     }

@@ -49,7 +49,8 @@ import picocli.CommandLine.Parameters;
 /** {@code daybook ledger …}: direct access to ledgers. Each line of input or output is one entry. */
 @Command(
         name = "ledger",
-        description = "Creates, reads and manages ledgers, the append-only sequences of entries that streams are built from.",
+        description =
+                "Creates, reads and manages ledgers, the append-only sequences of entries that streams are built from.",
         subcommands = {
             LedgerCommand.Create.class,
             LedgerCommand.Append.class,
@@ -90,7 +91,7 @@ public final class LedgerCommand extends CommandGroup {
     }
 
     /** Base class of the commands that create a ledger. */
-    abstract static class Maker extends Base {
+    abstract static class CreatingCommand extends Base {
         @Option(
                 names = "--replication",
                 paramLabel = "E/Qw/Qa",
@@ -132,7 +133,7 @@ public final class LedgerCommand extends CommandGroup {
             name = "create",
             description = "Creates an empty, closed ledger and prints its id.",
             footer = {"", "Example: daybook ledger create --replication 3/3/2"})
-    static final class Create extends Maker {
+    static final class Create extends CreatingCommand {
         @Override
         protected int run(Connection connection) {
             LedgerWriter writer = create(connection);
@@ -148,7 +149,7 @@ public final class LedgerCommand extends CommandGroup {
                 "On a failure, SIGTERM or Ctrl-C, it reports how many entries it stored and where to resume."
             },
             footer = {"", "Example: seq 1 1000 | daybook ledger append"})
-    static final class Append extends Maker {
+    static final class Append extends CreatingCommand {
         @Option(names = "--no-close", description = "leave the ledger open, as a crashed writer would")
         private boolean noClose;
 
@@ -175,7 +176,7 @@ public final class LedgerCommand extends CommandGroup {
                     job.awaitOutcomes();
                     throw job.failure(failure, closeAndSummarize(job, writer));
                 }
-                lines.printRemark();
+                lines.printWarning();
                 return ExitCode.OK;
             }
         }
@@ -207,7 +208,7 @@ public final class LedgerCommand extends CommandGroup {
     }
 
     /** Base class of the commands that operate on one existing ledger. */
-    abstract static class OnLedger extends Base {
+    abstract static class SingleLedgerCommand extends Base {
         @Parameters(index = "0", paramLabel = "LEDGER", description = "the ledger's id")
         private LedgerId ledger = new LedgerId(0);
 
@@ -220,14 +221,17 @@ public final class LedgerCommand extends CommandGroup {
             name = "read",
             description = "Prints the entries of a ledger, one per line.",
             footer = {"", "Example: daybook ledger read 12 --from 100 --to 199"})
-    static final class Read extends OnLedger {
+    static final class Read extends SingleLedgerCommand {
         private static final int ENTRIES_PER_READ = 500;
         private static final long BYTES_PER_READ = 4 << 20;
 
         @Option(names = "--from", paramLabel = "ENTRY", description = "id of the first entry to print (default: 0)")
         private @Nullable Long first;
 
-        @Option(names = "--to", paramLabel = "ENTRY", description = "id of the last entry to print (default: the last add confirmed)")
+        @Option(
+                names = "--to",
+                paramLabel = "ENTRY",
+                description = "id of the last entry to print (default: the last add confirmed)")
         private @Nullable Long to;
 
         @Override
@@ -249,13 +253,15 @@ public final class LedgerCommand extends CommandGroup {
                 long last = reader.closed()
                         ? reader.lastAddConfirmed()
                         : reader.readLastAddConfirmed().join();
-                long asked = to != null ? to : first != null ? first : -1;
-                if (asked > last) {
+                long requested = to != null ? to : first != null ? first : -1;
+                if (requested > last) {
                     throw new CommandFailure(
                             ExitCode.NOT_FOUND,
                             "ledger %s has no confirmed entry %d%s"
                                     .formatted(
-                                            ledger(), asked, last < 0 ? ": it has none" : "; the last one is " + last));
+                                            ledger(),
+                                            requested,
+                                            last < 0 ? ": it has none" : "; the last one is " + last));
                 }
                 long end = to != null ? to : last;
                 BufferedOutput out = new BufferedOutput(System.out);
@@ -293,27 +299,32 @@ public final class LedgerCommand extends CommandGroup {
             name = "info",
             description = "Prints the metadata of a ledger, with its stream and the owner of that stream.",
             footer = {"", "Example: daybook ledger info 12 -o json"})
-    static final class Info extends OnLedger {
+    static final class Info extends SingleLedgerCommand {
         @Override
         protected int run(Connection connection) {
-            LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
+            LedgerMetadata ledgerMetadata =
+                    connection.ledgers().metadata(ledger()).join();
             List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
-            print(connection, ledger(), record, hints, output.json());
+            print(connection, ledger(), ledgerMetadata, hints, output.json());
             return ExitCode.OK;
         }
     }
 
     private static Map<String, Object> fields(
-            Connection connection, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints) {
-        Map<String, Object> fields = LedgerFields.of(ledger, record, hints);
-        new LedgerOwners(connection).find(ledger, record).addTo(fields);
+            Connection connection, LedgerId ledger, LedgerMetadata ledgerMetadata, List<RepairHint> hints) {
+        Map<String, Object> fields = LedgerFields.of(ledger, ledgerMetadata, hints);
+        new LedgerOwners(connection).find(ledger, ledgerMetadata).addTo(fields);
         return fields;
     }
 
     private static void print(
-            Connection connection, LedgerId ledger, LedgerMetadata record, List<RepairHint> hints, boolean json) {
+            Connection connection,
+            LedgerId ledger,
+            LedgerMetadata ledgerMetadata,
+            List<RepairHint> hints,
+            boolean json) {
         PrintStream out = System.out;
-        Map<String, Object> fields = fields(connection, ledger, record, hints);
+        Map<String, Object> fields = fields(connection, ledger, ledgerMetadata, hints);
         if (json) {
             out.println(JsonOutput.line(fields));
         } else {
@@ -322,7 +333,7 @@ public final class LedgerCommand extends CommandGroup {
                     out.printf("%-12s %s%n", name, value);
                 }
             });
-            for (Fragment fragment : record.fragments()) {
+            for (Fragment fragment : ledgerMetadata.fragments()) {
                 out.printf("%-12s from entry %d on %s%n", "fragment", fragment.firstEntry(), fragment.bookies());
             }
             for (RepairHint hint : hints) {
@@ -343,20 +354,20 @@ public final class LedgerCommand extends CommandGroup {
             List<LedgerId> ids = connection.ledgers().list().join();
             Table table = new Table("ledger", "state", "lastEntry", "length", "stream", "owner");
             LedgerOwners owners = new LedgerOwners(connection);
-            List<CompletableFuture<LedgerMetadata>> records = new ArrayList<>();
+            List<CompletableFuture<LedgerMetadata>> pendingMetadata = new ArrayList<>();
             for (LedgerId id : ids) {
-                records.add(connection.ledgers().metadata(id));
+                pendingMetadata.add(connection.ledgers().metadata(id));
             }
             for (int i = 0; i < ids.size(); i++) {
-                LedgerMetadata record = Connection.unlessGone(records.get(i));
-                if (record != null) {
+                LedgerMetadata ledgerMetadata = Connection.joinUnlessDeleted(pendingMetadata.get(i));
+                if (ledgerMetadata != null) {
                     // Skip a ledger that was deleted after it was listed.
-                    LedgerOwners.Use use = owners.find(ids.get(i), record);
+                    LedgerOwners.Usage use = owners.find(ids.get(i), ledgerMetadata);
                     table.row(
                             ids.get(i).value(),
-                            record.state().name(),
-                            record.lastEntry(),
-                            record.length(),
+                            ledgerMetadata.state().name(),
+                            ledgerMetadata.lastEntry(),
+                            ledgerMetadata.length(),
                             use.stream(),
                             use.owner());
                 }
@@ -373,11 +384,11 @@ public final class LedgerCommand extends CommandGroup {
                 "The live owner of a stream continues in a new segment. The writer of any other ledger fails."
             },
             footer = {"", "Example: daybook ledger recover 12"})
-    static final class Recover extends OnLedger {
+    static final class Recover extends SingleLedgerCommand {
         @Override
         protected int run(Connection connection) {
             LedgerMetadata before = connection.ledgers().metadata(ledger()).join();
-            LedgerOwners.Use use = new LedgerOwners(connection).find(ledger(), before);
+            LedgerOwners.Usage use = new LedgerOwners(connection).find(ledger(), before);
             if (!before.closed() && use.hasLiveWriter()) {
                 System.err.printf(
                         "warning: fencing the live writer of %s; it will continue in a new segment%n",
@@ -400,22 +411,24 @@ public final class LedgerCommand extends CommandGroup {
             description =
                     "Prints the history of a ledger's ensembles and last entry. It shows the decisions that recoveries made, and those that the writer made after failures.",
             footer = {"", "Example: daybook ledger trace 12"})
-    static final class Trace extends OnLedger {
+    static final class Trace extends SingleLedgerCommand {
         @Override
         protected int run(Connection connection) {
-            LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
+            LedgerMetadata ledgerMetadata =
+                    connection.ledgers().metadata(ledger()).join();
             List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
             List<String> decisions = connection.ledgers().decisions(ledger()).join();
             if (output.json()) {
-                Map<String, Object> fields = fields(connection, ledger(), record, hints);
+                Map<String, Object> fields = fields(connection, ledger(), ledgerMetadata, hints);
                 fields.put("decisions", decisions);
                 System.out.println(JsonOutput.line(fields));
                 return ExitCode.OK;
             }
-            print(connection, ledger(), record, hints, false);
+            print(connection, ledger(), ledgerMetadata, hints, false);
             System.out.println();
             if (decisions.isEmpty()) {
-                System.out.println("no decisions were recorded: the writer had no failures, and the ledger was never recovered");
+                System.out.println(
+                        "no decisions were recorded: the writer had no failures, and the ledger was never recovered");
             }
             decisions.forEach(System.out::println);
             return ExitCode.OK;
@@ -429,10 +442,11 @@ public final class LedgerCommand extends CommandGroup {
                 "If the ledger is a segment of a stream, its records are lost. Use 'stream truncate' or 'stream delete' instead."
             },
             footer = {"", "Example: daybook ledger delete 12 --yes"})
-    static final class Delete extends OnLedger {
+    static final class Delete extends SingleLedgerCommand {
         @Option(
                 names = "--force",
-                description = "delete the ledger even if it cannot be recovered because too many of its bookies are lost")
+                description =
+                        "delete the ledger even if it cannot be recovered because too many of its bookies are lost")
         private boolean force;
 
         @Mixin
@@ -440,31 +454,32 @@ public final class LedgerCommand extends CommandGroup {
 
         @Override
         protected int run(Connection connection) {
-            LedgerMetadata record = connection.ledgers().metadata(ledger()).join();
-            LedgerOwners.Use use = new LedgerOwners(connection).find(ledger(), record);
-            String what = "ledger %s (%s, last entry %d, %d bytes%s)"
+            LedgerMetadata ledgerMetadata =
+                    connection.ledgers().metadata(ledger()).join();
+            LedgerOwners.Usage use = new LedgerOwners(connection).find(ledger(), ledgerMetadata);
+            String description = "ledger %s (%s, last entry %d, %d bytes%s)"
                     .formatted(
                             ledger(),
-                            record.state(),
-                            record.lastEntry(),
-                            record.length(),
+                            ledgerMetadata.state(),
+                            ledgerMetadata.lastEntry(),
+                            ledgerMetadata.length(),
                             use.stream().isEmpty() ? "" : "; " + use.describeStream());
             if (use.hasLiveWriter()) {
                 System.err.printf(
                         "warning: %s has a live writer, which stops if acknowledged records are deleted%n",
                         use.describe(ledger()));
             }
-            boolean proceed = confirm.proceed("delete " + what);
+            boolean proceed = confirm.proceed("delete " + description);
             if (proceed) {
                 LedgerClient ledgers = connection.ledgers();
                 (force ? ledgers.deleteUnrecoverable(ledger(), open()) : ledgers.delete(ledger(), open())).join();
-                System.err.println("deleted " + what + consequence(use));
+                System.err.println("deleted " + description + consequence(use));
             }
             output.deleted("ledger", ledger().value(), proceed);
             return ExitCode.OK;
         }
 
-        private static String consequence(LedgerOwners.Use use) {
+        private static String consequence(LedgerOwners.Usage use) {
             SegmentInfo segment = use.segment();
             if (segment == null
                     || !(segment.state() == SegmentInfo.State.OPEN || segment.state() == SegmentInfo.State.CLOSED)) {

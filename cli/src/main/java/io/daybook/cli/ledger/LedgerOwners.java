@@ -43,14 +43,14 @@ public final class LedgerOwners {
      * @param segment the ledger's segment, or null if the stream does not list it
      * @param unlisted whether the stream has scheduled the ledger for deletion
      */
-    public record Use(
+    public record Usage(
             String stream,
             String namespace,
             String owner,
             boolean ownerLive,
             @Nullable SegmentInfo segment,
             boolean unlisted) {
-        static final Use NONE = new Use("", "", "", false, null, false);
+        static final Usage NONE = new Usage("", "", "", false, null, false);
 
         /** Whether a live owner writes to the ledger, or has created it for its next segment. */
         public boolean hasLiveWriter() {
@@ -66,7 +66,7 @@ public final class LedgerOwners {
          * Returns advice on how to delete the ledger if its segment was force-closed or removed, and null otherwise.
          */
         @Nullable
-        String disposal(LedgerId ledger) {
+        String deletionAdvice(LedgerId ledger) {
             if (unlisted) {
                 return "stream %s no longer lists ledger %s; a janitor deletes it after client.stream.read-grace or client.stream.fenced-delete-delay, or run 'daybook ledger delete %s'"
                         .formatted(stream, ledger, ledger);
@@ -121,34 +121,34 @@ public final class LedgerOwners {
     /**
      * Reads the ledger's metadata from {@code ledgers} and returns its usage, or {@link Usage#NONE} if it is deleted.
      */
-    public Use find(LedgerId ledger, LedgerMetadataStore ledgers) {
+    public Usage find(LedgerId ledger, LedgerMetadataStore ledgers) {
         Versioned<LedgerMetadata> found;
         try {
             found = ledgers.read(ledger, loop).join();
         } catch (CompletionException failure) {
-            return new Use(unknown(failure), "", "", false, null, false);
+            return new Usage(unknown(failure), "", "", false, null, false);
         }
-        return found == null ? Use.NONE : find(ledger, found.value());
+        return found == null ? Usage.NONE : find(ledger, found.value());
     }
 
-    public Use find(LedgerId ledger, LedgerMetadata metadata) {
+    public Usage find(LedgerId ledger, LedgerMetadata metadata) {
         byte[] path = metadata.custom().get(LedgerMetadata.NAMESPACE);
         String namespace = path == null ? "" : new String(path, StandardCharsets.UTF_8);
-        SegmentLedgers.Maker maker = SegmentLedgers.maker(metadata, namespace);
-        if (maker == null) {
-            return Use.NONE;
+        SegmentLedgers.Maker creator = SegmentLedgers.maker(metadata, namespace);
+        if (creator == null) {
+            return Usage.NONE;
         }
-        Stream stream = streams.computeIfAbsent(new StreamKey(namespace, maker.stream()), this::read);
+        Stream stream = streams.computeIfAbsent(new StreamKey(namespace, creator.stream()), this::read);
         StreamMetadata current = stream.metadata();
         if (current == null) {
-            return new Use(stream.name(), namespace, "", false, null, false);
+            return new Usage(stream.name(), namespace, "", false, null, false);
         }
         StreamOwner owner = current.owner();
         SegmentInfo segment = current.segments().stream()
                 .filter(each -> each.ledger().equals(ledger))
                 .findFirst()
                 .orElse(null);
-        return new Use(
+        return new Usage(
                 stream.name(),
                 namespace,
                 owner == null ? "" : owner.address(),

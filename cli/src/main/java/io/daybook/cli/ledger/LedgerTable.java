@@ -25,8 +25,8 @@ public final class LedgerTable {
 
     /** Adds a row about {@code ledger}, with one cell for each heading that was given. */
     public void row(LedgerId ledger, Object... cells) {
-        LedgerOwners.Use use = owners.find(ledger, access.home().metadata());
-        String disposal = use.disposal(ledger);
+        LedgerOwners.Usage use = owners.find(ledger, access.home().metadata());
+        String disposal = use.deletionAdvice(ledger);
         if (disposal != null) {
             advice.add(disposal);
         }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * time; otherwise it prints a line every two seconds. Not thread-safe.
  */
 public final class Progress implements AutoCloseable {
-    private static final long LINE_EVERY_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final long LINE_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final String task;
     private final long total;
@@ -74,7 +74,7 @@ public final class Progress implements AutoCloseable {
 
     private void lineIfDue() {
         long now = clock.nanos();
-        if (now - lastLineNanos >= LINE_EVERY_NANOS) {
+        if (now - lastLineNanos >= LINE_INTERVAL_NANOS) {
             lastLineNanos = now;
             System.err.println(line(now));
         }

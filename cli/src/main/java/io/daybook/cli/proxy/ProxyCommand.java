@@ -55,7 +55,8 @@ public final class ProxyCommand extends CommandGroup {
 
     @Command(
             name = "start",
-            description = "Runs a proxy until it is interrupted. It prints a 'ready' line as soon as it accepts requests.",
+            description =
+                    "Runs a proxy until it is interrupted. It prints a 'ready' line as soon as it accepts requests.",
             footer = {"", "Example: daybook proxy start --port 3180 --set proxy.idle-release=1min"})
     static final class Start implements Callable<Integer> {
         @Mixin
@@ -105,7 +106,7 @@ public final class ProxyCommand extends CommandGroup {
                     .withStreamRoot(namespace.root)
                     .withNamespace(namespace.name)
                     .withWriter(streams);
-            try (ShutdownSignal running = new ShutdownSignal();
+            try (ShutdownSignal shutdown = new ShutdownSignal();
                     ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings)) {
                 if (output.json()) {
                     Map<String, Object> line = new LinkedHashMap<>();
@@ -118,22 +119,22 @@ public final class ProxyCommand extends CommandGroup {
                     System.out.println("ready http=" + proxy.address());
                     System.err.println("the console is at http://%s/".formatted(proxy.adminAddress()));
                 }
-                running.await();
+                shutdown.await();
             }
             return ExitCode.OK;
         }
     }
 
     /** A connection to one proxy, for administrative calls. */
-    private record Asked(ProxyLinks links, ProxyCalls proxies, String url) implements AutoCloseable {
+    private record ProxyConnection(ProxyLinks links, ProxyCalls proxies, String url) implements AutoCloseable {
 
         /** Connects to {@code address}. Fails with a usage error if it is not of the form host:port. */
-        static Asked at(String address, ClientOptions client) {
+        static ProxyConnection open(String address, ClientOptions client) {
             if (!HostPort.isInUrl(address)) {
                 throw new CommandFailure(ExitCode.USAGE, "'%s' is not of the form host:port".formatted(address));
             }
             ProxyLinks links = client.read().proxies().links();
-            return new Asked(links, new ProxyCalls(links), links.url(address));
+            return new ProxyConnection(links, new ProxyCalls(links), links.url(address));
         }
 
         @Override
@@ -177,8 +178,8 @@ public final class ProxyCommand extends CommandGroup {
                 return super.call();
             }
             namespace.checkForProxy(metadata);
-            try (Asked asked = Asked.at(proxy, client)) {
-                return list(asked);
+            try (ProxyConnection target = ProxyConnection.open(proxy, client)) {
+                return list(target);
             }
         }
 
@@ -194,12 +195,12 @@ public final class ProxyCommand extends CommandGroup {
                         .filter(address -> ProxyLinks.isUrl(address))
                         .toList();
                 for (String each : proxies) {
-                    try (Asked asked = Asked.at(each.replaceFirst("^https?://", ""), client)) {
-                        return list(asked);
-                    } catch (CompletionException silent) {
+                    try (ProxyConnection target = ProxyConnection.open(each.replaceFirst("^https?://", ""), client)) {
+                        return list(target);
+                    } catch (CompletionException unreachable) {
                         // The proxy may have just stopped, so try the next one.
                         if (each.equals(proxies.get(proxies.size() - 1))) {
-                            throw silent;
+                            throw unreachable;
                         }
                     }
                 }
@@ -208,8 +209,8 @@ public final class ProxyCommand extends CommandGroup {
             return ExitCode.OK;
         }
 
-        private int list(Asked one) {
-            print(one.proxies().states(one.url()).join(), output);
+        private int list(ProxyConnection target) {
+            print(target.proxies().states(target.url()).join(), output);
             return ExitCode.OK;
         }
     }
@@ -231,8 +232,8 @@ public final class ProxyCommand extends CommandGroup {
         @Override
         public Integer call() {
             Table table = new Table("stream");
-            try (Asked asked = Asked.at(proxy, client)) {
-                asked.proxies().owned(asked.url()).join().forEach(table::row);
+            try (ProxyConnection target = ProxyConnection.open(proxy, client)) {
+                target.proxies().owned(target.url()).join().forEach(table::row);
             }
             table.print(System.out, output.json());
             return ExitCode.OK;
@@ -259,8 +260,8 @@ public final class ProxyCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            try (Asked asked = Asked.at(proxy, client)) {
-                print(List.of(asked.proxies().drain(asked.url(), end).join()), output);
+            try (ProxyConnection target = ProxyConnection.open(proxy, client)) {
+                print(List.of(target.proxies().drain(target.url(), end).join()), output);
             }
             return ExitCode.OK;
         }
@@ -285,7 +286,7 @@ public final class ProxyCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            try (Asked to = Asked.at(proxy, client)) {
+            try (ProxyConnection to = ProxyConnection.open(proxy, client)) {
                 to.proxies().fetch(to.url(), stream).join();
                 print(List.of(to.proxies().state(to.url()).join()), output);
             }

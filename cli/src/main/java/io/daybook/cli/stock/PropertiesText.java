@@ -32,14 +32,14 @@ final class PropertiesText {
             if (line.isEmpty() || line.equals("\\") || line.charAt(0) == '#' || line.charAt(0) == '!') {
                 continue;
             }
-            StringBuilder whole = new StringBuilder(line);
-            while (goesOn(line)) {
-                whole.setLength(whole.length() - 1);
+            StringBuilder logicalLine = new StringBuilder(line);
+            while (isContinued(line)) {
+                logicalLine.setLength(logicalLine.length() - 1);
                 i++;
                 line = i < lines.size() ? withoutIndent(lines.get(i)) : "";
-                whole.append(line);
+                logicalLine.append(line);
             }
-            entries.add(entry(whole.toString(), first + 1));
+            entries.add(entry(logicalLine.toString(), first + 1));
         }
         return entries;
     }
@@ -59,7 +59,7 @@ final class PropertiesText {
     /**
      * Returns whether a line continues on the next one, which is the case if it ends with an odd number of backslashes.
      */
-    private static boolean goesOn(String line) {
+    private static boolean isContinued(String line) {
         int at = line.length();
         while (at > 0 && line.charAt(at - 1) == '\\') {
             at--;
@@ -73,12 +73,12 @@ final class PropertiesText {
      */
     private static Entry entry(String line, int number) {
         int end = 0;
-        while (end < line.length() && BLANKS.indexOf(line.charAt(end)) < 0 && !isSign(line, end)) {
+        while (end < line.length() && BLANKS.indexOf(line.charAt(end)) < 0 && !isSeparator(line, end)) {
             end += line.charAt(end) == '\\' ? 2 : 1;
         }
         end = Math.min(end, line.length());
         int value = afterBlanks(line, end);
-        if (isSign(line, value)) {
+        if (isSeparator(line, value)) {
             value = afterBlanks(line, value + 1);
         }
         try {
@@ -92,7 +92,7 @@ final class PropertiesText {
         }
     }
 
-    private static boolean isSign(String line, int at) {
+    private static boolean isSeparator(String line, int at) {
         return at < line.length() && (line.charAt(at) == '=' || line.charAt(at) == ':');
     }
 

@@ -30,37 +30,43 @@ record StockAddress(
      * @param shortName {@code useShortHostName}
      * @param loopback {@code allowLoopback}
      */
-    record Wanted(String advertised, String networkInterface, boolean byName, boolean shortName, boolean loopback) {}
+    record AddressSettings(
+            String advertised, String networkInterface, boolean byName, boolean shortName, boolean loopback) {}
 
     /**
      * Chooses the addresses.
      *
      * @throws IllegalArgumentException if the network interface or this machine's host name has no address
      */
-    static StockAddress choose(Wanted wanted) {
-        InetAddress own = wanted.networkInterface().isEmpty() ? null : addressOf(wanted.networkInterface());
-        if (!wanted.advertised().isEmpty()) {
-            String advertised = wanted.advertised();
+    static StockAddress choose(AddressSettings settings) {
+        InetAddress interfaceAddress =
+                settings.networkInterface().isEmpty() ? null : addressOf(settings.networkInterface());
+        if (!settings.advertised().isEmpty()) {
+            String advertised = settings.advertised();
             String bind = isLoopback(advertised) ? LOOPBACK : ANY;
-            return new StockAddress(own == null ? bind : own.getHostAddress(), advertised, null);
+            return new StockAddress(
+                    interfaceAddress == null ? bind : interfaceAddress.getHostAddress(), advertised, null);
         }
-        InetAddress address = own == null ? ofThisMachine() : own;
-        if (wanted.byName()) {
+        InetAddress address = interfaceAddress == null ? localHostAddress() : interfaceAddress;
+        if (settings.byName()) {
             String name = address.getCanonicalHostName();
             int dot = name.indexOf('.');
-            boolean cut = wanted.shortName() && dot > 0 && !name.equals(address.getHostAddress());
+            boolean shorten = settings.shortName() && dot > 0 && !name.equals(address.getHostAddress());
             return new StockAddress(
-                    own == null ? ANY : own.getHostAddress(), cut ? name.substring(0, dot) : name, null);
+                    interfaceAddress == null ? ANY : interfaceAddress.getHostAddress(),
+                    shorten ? name.substring(0, dot) : name,
+                    null);
         }
         if (address.isLoopbackAddress()) {
             return new StockAddress(
                     LOOPBACK,
                     LOOPBACK,
-                    wanted.loopback() || own != null
+                    settings.loopback() || interfaceAddress != null
                             ? null
                             : "the host name of this machine resolves to a loopback address, so only local clients can reach the bookie; set advertisedAddress or listeningInterface to serve remote clients");
         }
-        return new StockAddress(own == null ? ANY : own.getHostAddress(), address.getHostAddress(), null);
+        return new StockAddress(
+                interfaceAddress == null ? ANY : interfaceAddress.getHostAddress(), address.getHostAddress(), null);
     }
 
     private static boolean isLoopback(String host) {
@@ -78,7 +84,7 @@ record StockAddress(
                     .or(() -> all.stream().findFirst())
                     .orElseThrow(() -> new IllegalArgumentException(
                             "is '%s', but this machine has no such network interface with an address; it has %s"
-                                    .formatted(name, names())));
+                                    .formatted(name, interfaceNames())));
         } catch (IOException unusable) {
             throw new IllegalArgumentException(
                     "names the network interface '%s', which cannot be looked up: %s"
@@ -87,7 +93,7 @@ record StockAddress(
         }
     }
 
-    private static String names() {
+    private static String interfaceNames() {
         try {
             return String.join(
                     ", ",
@@ -100,7 +106,7 @@ record StockAddress(
         }
     }
 
-    private static InetAddress ofThisMachine() {
+    private static InetAddress localHostAddress() {
         try {
             return InetAddress.getLocalHost();
         } catch (IOException unknown) {

@@ -29,14 +29,14 @@ import java.util.stream.Stream;
  * that the protection is not lost silently.
  */
 public final class StockConfig {
-    private static final Set<String> OURS = Set.of("memory", "bookie", "metadata", "client", "proxy");
+    private static final Set<String> DAYBOOK_SECTIONS = Set.of("memory", "bookie", "metadata", "client", "proxy");
     private static final Pattern REFERENCE = Pattern.compile("\\$\\{([^}$]*)}");
-    private static final DataSize MEMORY = DataSize.mebibytes(256);
+    private static final DataSize DEFAULT_MEMORY = DataSize.mebibytes(256);
     // The maximum number of notes, and of problems. BookKeeper has fewer keys than this.
     private static final int REMARKS_MAX = 500;
 
     /** Keys that translate directly. Each maps to the Daybook key and the unit of its value. */
-    private static final Map<String, List<String>> PLAIN = Map.ofEntries(
+    private static final Map<String, List<String>> DIRECT_KEYS = Map.ofEntries(
             Map.entry("bookiePort", List.of("bookie.port", "")),
             Map.entry("bookieId", List.of("bookie.id", "")),
             Map.entry("forceReadOnlyBookie", List.of("bookie.read-only", "")),
@@ -61,7 +61,7 @@ public final class StockConfig {
             Map.entry("minNumRacksPerWriteQuorum", List.of("client.placement.domains-min", "")));
 
     /** Keys whose translation depends on other keys. */
-    private static final Set<String> TOGETHER = Set.of(
+    private static final Set<String> DEPENDENT_KEYS = Set.of(
             "metadataServiceUri",
             "advertisedAddress",
             "listeningInterface",
@@ -77,7 +77,7 @@ public final class StockConfig {
             "enforceMinNumRacksPerWriteQuorum");
 
     /** Legacy keys that locate the metadata if {@code metadataServiceUri} is not set. */
-    private static final Set<String> OLD_METADATA =
+    private static final Set<String> LEGACY_METADATA_KEYS =
             Set.of("zkServers", "zkLedgersRootPath", "ledgerManagerFactoryClass", "ledgerManagerType");
 
     /** The keys of a bookie's TLS files, with their Daybook equivalents. */
@@ -86,34 +86,34 @@ public final class StockConfig {
             "tlsCertificatePath", "bookie.tls.certificate",
             "tlsTrustStore", "bookie.tls.authorities");
 
-    private static final Set<String> CERTIFICATE_FORMS = Set.of("tlsKeyStoreType", "tlsTrustStoreType");
+    private static final Set<String> STORE_TYPE_KEYS = Set.of("tlsKeyStoreType", "tlsTrustStoreType");
 
-    private static final String TLS = "tlsProviderFactoryClass";
+    private static final String TLS_PROVIDER_KEY = "tlsProviderFactoryClass";
 
     /** Keys that enable a security feature, with the name of that feature. */
-    private static final Map<String, String> PROTECTION = Map.of(
-            TLS,
+    private static final Map<String, String> SECURITY_KEYS = Map.of(
+            TLS_PROVIDER_KEY,
             "TLS",
             "bookieAuthProviderFactoryClass",
             "authentication",
             "zkEnableSecurity",
             "access control of the metadata");
 
-    private static final Entry START = new Entry("advertisedAddress", "", 1, true);
+    private static final Entry FIRST_LINE = new Entry("advertisedAddress", "", 1, true);
 
-    private final Map<String, Entry> first = new LinkedHashMap<>();
+    private final Map<String, Entry> entriesByKey = new LinkedHashMap<>();
     private final Map<String, ConfigSetting> known = new HashMap<>();
     private final Map<String, Setting> settings = new LinkedHashMap<>();
     private final List<Remark> notes = new ArrayList<>();
     // The keys that have no effect, grouped by the reason.
-    private final Map<String, List<Entry>> idle = new LinkedHashMap<>();
+    private final Map<String, List<Entry>> ignoredKeys = new LinkedHashMap<>();
     private final Set<Remark> problems = new LinkedHashSet<>();
 
     /** A Daybook setting, with the line of the file that it was translated from. */
     public record Setting(String path, List<String> values, int line) {}
 
     /** A message about a key, or about a comma-separated list of keys, with the line of the first one. */
-    public record Remark(String key, String sentence, int line) {}
+    public record Remark(String key, String message, int line) {}
 
     private StockConfig(List<ConfigSetting> known) {
         known.forEach(setting -> this.known.put(setting.path(), setting));
@@ -126,13 +126,13 @@ public final class StockConfig {
     public static boolean recognises(String text) {
         List<Entry> entries = PropertiesText.read(text);
         return entries.stream().anyMatch(entry -> isStock(entry.key()))
-                && entries.stream().noneMatch(entry -> OURS.contains(entry.key()));
+                && entries.stream().noneMatch(entry -> DAYBOOK_SECTIONS.contains(entry.key()));
     }
 
     private static boolean isStock(String key) {
-        return PLAIN.containsKey(key)
-                || TOGETHER.contains(key)
-                || PROTECTION.containsKey(key)
+        return DIRECT_KEYS.containsKey(key)
+                || DEPENDENT_KEYS.contains(key)
+                || SECURITY_KEYS.containsKey(key)
                 || StockKeys.reason(key) != null;
     }
 
@@ -146,8 +146,8 @@ public final class StockConfig {
         StockConfig config = new StockConfig(known);
         List<Entry> entries = PropertiesText.read(text);
         config.collect(entries);
-        for (Entry entry : config.first.values()) {
-            config.take(entry);
+        for (Entry entry : config.entriesByKey.values()) {
+            config.translate(entry);
         }
         config.metadata();
         config.address(bindIsGiven);
@@ -167,7 +167,7 @@ public final class StockConfig {
      * ignored for the same reason share one note.
      */
     public List<Remark> notes() {
-        Stream<Remark> without = idle.entrySet().stream().map(each -> {
+        Stream<Remark> without = ignoredKeys.entrySet().stream().map(each -> {
             List<Entry> entries = each.getValue();
             String keys = entries.stream().limit(REMARKS_MAX).map(Entry::key).collect(Collectors.joining(", "));
             String verb = entries.size() == 1 ? "has" : "have";
@@ -191,16 +191,16 @@ public final class StockConfig {
         for (Entry entry : entries) {
             if (!entry.readable()) {
                 problem(entry, "has a malformed \\u escape; write the character itself, or \\\\ for a backslash");
-            } else if (!entry.key().isEmpty()
-                    && !entry.value().isEmpty()) {
-                        // Empty values are skipped, because BookKeeper's files list keys without setting them.
-                Entry before = first.putIfAbsent(entry.key(), entry);
+            } else if (!entry.key().isEmpty() && !entry.value().isEmpty()) {
+                // Empty values are skipped, because BookKeeper's files list keys without setting them.
+                Entry before = entriesByKey.putIfAbsent(entry.key(), entry);
                 if (before != null && !before.value().equals(entry.value()) && !isList(entry.key())) {
                     note(entry, "is given twice; the value on line %d applies".formatted(before.line()));
                 }
             }
         }
-        first.replaceAll((key, entry) -> new Entry(key, filledIn(entry, entry.value()), entry.line(), true));
+        entriesByKey.replaceAll(
+                (key, entry) -> new Entry(key, expandReferences(entry, entry.value()), entry.line(), true));
     }
 
     private static boolean isList(String key) {
@@ -211,14 +211,16 @@ public final class StockConfig {
      * Expands the <code>${…}</code> references in {@code value} to other keys, environment variables and system
      * properties.
      */
-    private String filledIn(Entry entry, String value) {
+    private String expandReferences(Entry entry, String value) {
         return REFERENCE.matcher(value).replaceAll(found -> {
             String name = found.group(1);
             String referred = name.startsWith("env:")
                     ? System.getenv(name.substring(4))
                     : name.startsWith("sys:")
                             ? System.getProperty(name.substring(4))
-                            : first.containsKey(name) ? first.get(name).value() : null;
+                            : entriesByKey.containsKey(name)
+                                    ? entriesByKey.get(name).value()
+                                    : null;
             if (referred == null || referred.contains("${")) {
                 problem(entry, "refers to ${%s}, which is not set here; write the value itself".formatted(name));
                 return "";
@@ -227,12 +229,13 @@ public final class StockConfig {
         });
     }
 
-    private void take(Entry entry) {
+    private void translate(Entry entry) {
         String key = entry.key();
-        List<String> counterpart = PLAIN.get(key);
-        String protection = PROTECTION.get(key);
+        List<String> counterpart = DIRECT_KEYS.get(key);
+        String protection = SECURITY_KEYS.get(key);
         String reason = StockKeys.reason(key);
-        if (asksForTls() && (key.equals(TLS) || CERTIFICATES.containsKey(key) || CERTIFICATE_FORMS.contains(key))) {
+        if (enablesTls()
+                && (key.equals(TLS_PROVIDER_KEY) || CERTIFICATES.containsKey(key) || STORE_TYPE_KEYS.contains(key))) {
             // These keys are translated together in tls().
             return;
         }
@@ -248,10 +251,12 @@ public final class StockConfig {
                                 .formatted(protection));
             }
         } else if (reason != null) {
-            if (has("metadataServiceUri") || !OLD_METADATA.contains(key)) {
-                idle.computeIfAbsent(reason, first -> new ArrayList<>()).add(entry);
+            if (has("metadataServiceUri") || !LEGACY_METADATA_KEYS.contains(key)) {
+                ignoredKeys
+                        .computeIfAbsent(reason, entriesByKey -> new ArrayList<>())
+                        .add(entry);
             }
-        } else if (!TOGETHER.contains(key)) {
+        } else if (!DEPENDENT_KEYS.contains(key)) {
             note(entry, "has no effect: the key is unknown; check its spelling");
         }
     }
@@ -277,7 +282,7 @@ public final class StockConfig {
                     ? DataSize.parse(value).toString()
                     : kind.equals("duration") ? Durations.format(Durations.parse(value)) : value;
             if (setting != null && !path.equals("bookie.port")) {
-                value = bounded(entry, value, setting, parse);
+                value = clamp(entry, value, setting, parse);
             }
         } catch (IllegalArgumentException malformed) {
             problem(entry, "is '%s' but must be a whole number".formatted(number));
@@ -291,7 +296,7 @@ public final class StockConfig {
 
     // A setting's bounds have the same type as its value.
     @SuppressWarnings("unchecked")
-    private String bounded(
+    private String clamp(
             Entry entry, String value, ConfigSetting setting, Function<String, ? extends Comparable<?>> parse) {
         Comparable<Object> given = (Comparable<Object>) parse.apply(value);
         String nearest = setting.min() != null && given.compareTo(parse.apply(setting.min())) < 0
@@ -306,8 +311,8 @@ public final class StockConfig {
     // ---- keys that depend on each other
 
     private void metadata() {
-        Entry uri = first.get("metadataServiceUri");
-        Entry servers = first.get("zkServers");
+        Entry uri = entriesByKey.get("metadataServiceUri");
+        Entry servers = entriesByKey.get("zkServers");
         if (uri != null) {
             set("metadata.uri", uri, List.of(uri.value()));
         } else if (servers != null) {
@@ -323,8 +328,8 @@ public final class StockConfig {
         }
     }
 
-    private boolean asksForTls() {
-        return value(TLS, "").endsWith(".TLSContextFactory");
+    private boolean enablesTls() {
+        return value(TLS_PROVIDER_KEY, "").endsWith(".TLSContextFactory");
     }
 
     /**
@@ -332,13 +337,13 @@ public final class StockConfig {
      * TLS.
      */
     private void tls() {
-        if (!asksForTls()) {
+        if (!enablesTls()) {
             return;
         }
-        Entry asked = Objects.requireNonNull(first.get(TLS));
+        Entry asked = Objects.requireNonNull(entriesByKey.get(TLS_PROVIDER_KEY));
         boolean pem =
-                CERTIFICATE_FORMS.stream().allMatch(form -> value(form, "JKS").equalsIgnoreCase("PEM"));
-        if (!pem || !first.keySet().containsAll(CERTIFICATES.keySet())) {
+                STORE_TYPE_KEYS.stream().allMatch(form -> value(form, "JKS").equalsIgnoreCase("PEM"));
+        if (!pem || !entriesByKey.keySet().containsAll(CERTIFICATES.keySet())) {
             problem(
                     asked,
                     "enables TLS, for which Daybook needs PEM files; convert the files, set tlsKeyStoreType and tlsTrustStoreType to PEM, and set tlsKeyStore, tlsCertificatePath and tlsTrustStore to their paths");
@@ -346,15 +351,16 @@ public final class StockConfig {
         }
         set("bookie.tls.mode", asked, List.of("compatible"));
         CERTIFICATES.forEach((key, path) -> {
-            Entry entry = Objects.requireNonNull(first.get(key));
+            Entry entry = Objects.requireNonNull(entriesByKey.get(key));
             set(path, entry, List.of(entry.value()));
         });
     }
 
     private void address(boolean bindIsGiven) {
         String advertised = value("advertisedAddress", "");
-        Entry source = first.getOrDefault(
-                "advertisedAddress", first.getOrDefault("listeningInterface", first.getOrDefault("bookiePort", START)));
+        Entry source = entriesByKey.getOrDefault(
+                "advertisedAddress",
+                entriesByKey.getOrDefault("listeningInterface", entriesByKey.getOrDefault("bookiePort", FIRST_LINE)));
         // By default, BookKeeper accepts any client in plaintext.
         set("bookie.unsafe-plaintext", source, List.of("true"));
         if (bindIsGiven) {
@@ -364,7 +370,7 @@ public final class StockConfig {
             return;
         }
         try {
-            StockAddress address = StockAddress.choose(new StockAddress.Wanted(
+            StockAddress address = StockAddress.choose(new StockAddress.AddressSettings(
                     advertised,
                     value("listeningInterface", ""),
                     isTrue("useHostNameAsBookieID"),
@@ -376,7 +382,7 @@ public final class StockConfig {
                 notes.add(new Remark("", address.note(), source.line()));
             }
         } catch (IllegalArgumentException unusable) {
-            problem(first.getOrDefault("listeningInterface", source), String.valueOf(unusable.getMessage()));
+            problem(entriesByKey.getOrDefault("listeningInterface", source), String.valueOf(unusable.getMessage()));
         }
     }
 
@@ -384,18 +390,19 @@ public final class StockConfig {
         String key = has("journalDirectories") ? "journalDirectories" : "journalDirectory";
         List<String> journals = all(entries, key);
         if (!journals.isEmpty()) {
-            set("bookie.journal.directory", Objects.requireNonNull(first.get(key)), journals);
+            set("bookie.journal.directory", Objects.requireNonNull(entriesByKey.get(key)), journals);
         }
         List<String> data = all(entries, "ledgerDirectories");
         if (!data.isEmpty()) {
-            set("bookie.storage.directories", Objects.requireNonNull(first.get("ledgerDirectories")), data);
+            set("bookie.storage.directories", Objects.requireNonNull(entriesByKey.get("ledgerDirectories")), data);
         }
     }
 
     private List<String> all(List<Entry> entries, String key) {
         return entries.stream()
                 .filter(entry -> entry.readable() && entry.key().equals(key))
-                .flatMap(entry -> Arrays.stream(filledIn(entry, entry.value()).split(",")))
+                .flatMap(entry ->
+                        Arrays.stream(expandReferences(entry, entry.value()).split(",")))
                 .map(String::strip)
                 .filter(directory -> !directory.isEmpty())
                 .distinct()
@@ -406,19 +413,20 @@ public final class StockConfig {
      * Raises {@code memory}, which includes the caches, by the amount by which the caches exceed their default sizes.
      */
     private void memory() {
-        long more = 0;
+        long extraBytes = 0;
         int line = 0;
         for (String cache : List.of("bookie.storage.write-cache", "bookie.storage.read-cache")) {
             Setting setting = settings.get(cache);
             ConfigSetting ours = known.get(cache);
             if (setting != null && ours != null && ours.byDefault() != null) {
                 long wanted = DataSize.parse(setting.values().get(0)).bytes();
-                more += Math.max(0, wanted - DataSize.parse(ours.byDefault()).bytes());
+                extraBytes +=
+                        Math.max(0, wanted - DataSize.parse(ours.byDefault()).bytes());
                 line = setting.line();
             }
         }
-        if (more > 0) {
-            long mebibytes = (MEMORY.bytes() + more + (1 << 20) - 1) >> 20;
+        if (extraBytes > 0) {
+            long mebibytes = (DEFAULT_MEMORY.bytes() + extraBytes + (1 << 20) - 1) >> 20;
             settings.put(
                     "memory",
                     new Setting("memory", List.of(DataSize.mebibytes(mebibytes).toString()), line));
@@ -426,7 +434,7 @@ public final class StockConfig {
     }
 
     private void client() {
-        Entry timeout = first.get("readTimeout");
+        Entry timeout = entriesByKey.get("readTimeout");
         if (timeout != null) {
             for (String path : List.of("client.add-timeout", "client.read-timeout")) {
                 if (!settings.containsKey(path)) {
@@ -449,7 +457,7 @@ public final class StockConfig {
     }
 
     private void forClients(String key, String path, String value) {
-        Entry entry = first.get(key);
+        Entry entry = entriesByKey.get(key);
         if (entry != null) {
             put(entry, path, value, "");
         }
@@ -458,31 +466,31 @@ public final class StockConfig {
     // ---- helpers
 
     private boolean has(String key) {
-        return first.containsKey(key);
+        return entriesByKey.containsKey(key);
     }
 
     private boolean isTrue(String key) {
         return value(key, "").equalsIgnoreCase("true");
     }
 
-    private String value(String key, String otherwise) {
-        Entry entry = first.get(key);
-        return entry == null ? otherwise : entry.value();
+    private String value(String key, String defaultValue) {
+        Entry entry = entriesByKey.get(key);
+        return entry == null ? defaultValue : entry.value();
     }
 
     private void set(String path, Entry entry, List<String> values) {
         settings.put(path, new Setting(path, values, entry.line()));
     }
 
-    private void note(Entry entry, String sentence) {
+    private void note(Entry entry, String message) {
         if (notes.size() < REMARKS_MAX) {
-            notes.add(new Remark(entry.key(), sentence, entry.line()));
+            notes.add(new Remark(entry.key(), message, entry.line()));
         }
     }
 
-    private void problem(Entry entry, String sentence) {
+    private void problem(Entry entry, String message) {
         if (problems.size() < REMARKS_MAX) {
-            problems.add(new Remark(entry.key(), sentence, entry.line()));
+            problems.add(new Remark(entry.key(), message, entry.line()));
         }
     }
 }

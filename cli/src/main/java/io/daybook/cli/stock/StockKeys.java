@@ -127,8 +127,9 @@ final class StockKeys {
 
     /** Returns why {@code key} has no effect, as a clause, or null if the key is not listed. */
     static @Nullable String reason(String key) {
-        boolean ofTables = key.startsWith("storageserver.") || key.startsWith("storage.") || key.startsWith("dlog.");
-        return ofTables ? "Daybook has no equivalent of BookKeeper's table service" : REASONS.get(key);
+        boolean ofTableService =
+                key.startsWith("storageserver.") || key.startsWith("storage.") || key.startsWith("dlog.");
+        return ofTableService ? "Daybook has no equivalent of BookKeeper's table service" : REASONS.get(key);
     }
 
     private static Map<String, String> read() {

@@ -16,31 +16,31 @@ public final class Positions {
     private Positions() {}
 
     /** Parses a duration. Unlike the configuration file, the command line also accepts {@code m} for minutes. */
-    public static Duration parseDuration(String word) {
-        return Durations.parse(word.replaceFirst("(?<=\\d)m$", "min"));
+    public static Duration parseDuration(String argument) {
+        return Durations.parse(argument.replaceFirst("(?<=\\d)m$", "min"));
     }
 
-    public static StartPosition parse(String word) {
-        if (word.equals("head")) {
+    public static StartPosition parse(String argument) {
+        if (argument.equals("head")) {
             return StartPosition.head();
         }
-        if (word.equals("tail")) {
+        if (argument.equals("tail")) {
             return StartPosition.tail();
         }
-        if (word.startsWith("cursor:")) {
-            return StartPosition.cursor(word.substring("cursor:".length()));
+        if (argument.startsWith("cursor:")) {
+            return StartPosition.cursor(argument.substring("cursor:".length()));
         }
         try {
-            if (!word.isEmpty() && word.chars().allMatch(c -> c >= '0' && c <= '9')) {
-                return StartPosition.offset(Long.parseLong(word));
+            if (!argument.isEmpty() && argument.chars().allMatch(c -> c >= '0' && c <= '9')) {
+                return StartPosition.offset(Long.parseLong(argument));
             }
             return StartPosition.time(
-                    word.startsWith("-")
+                    argument.startsWith("-")
                             ? Instant.ofEpochMilli(SystemClock.INSTANCE.millis())
-                                    .minus(parseDuration(word.substring(1)))
-                            : Instant.parse(word));
+                                    .minus(parseDuration(argument.substring(1)))
+                            : Instant.parse(argument));
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
-            throw new IllegalArgumentException("'" + word + "' is not a position; use " + SYNTAX, e);
+            throw new IllegalArgumentException("'" + argument + "' is not a position; use " + SYNTAX, e);
         }
     }
 

@@ -70,7 +70,7 @@ enum RecordEncoding {
             @Override
             public @Nullable LogRecord next() throws IOException {
                 LogRecord record =
-                        RecordEncoding.this != RAW ? nextLine(lines) : started ? null : all(in, valueBytesMax);
+                        RecordEncoding.this != RAW ? nextLine(lines) : started ? null : readAll(in, valueBytesMax);
                 started = true;
                 return record == null ? null : decorate.apply(record);
             }
@@ -82,14 +82,14 @@ enum RecordEncoding {
         };
     }
 
-    private static LogRecord all(InputStream in, int valueBytesMax) throws IOException {
-        byte[] all = in.readNBytes(valueBytesMax + 1);
-        if (all.length > valueBytesMax) {
+    private static LogRecord readAll(InputStream in, int valueBytesMax) throws IOException {
+        byte[] readAll = in.readNBytes(valueBytesMax + 1);
+        if (readAll.length > valueBytesMax) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
                     "the input is longer than %d bytes, the maximum size of a record".formatted(valueBytesMax));
         }
-        return LogRecord.of(all);
+        return LogRecord.of(readAll);
     }
 
     /** Only the JSON formats skip blank lines. In text and base64, an empty line is a record with an empty value. */
@@ -129,7 +129,7 @@ enum RecordEncoding {
                     ? LogRecord.of(decode(new String(line, StandardCharsets.UTF_8)
                             .replace("\uFEFF", "")
                             .strip()))
-                    : object(line);
+                    : parseObject(line);
         } catch (InvalidRecord | StreamException.Invalid invalid) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -175,7 +175,7 @@ enum RecordEncoding {
         return field;
     }
 
-    private static LogRecord object(byte[] line) throws IOException {
+    private static LogRecord parseObject(byte[] line) throws IOException {
         byte[] key = null;
         byte[] value = null;
         boolean hasValue = false;

@@ -36,7 +36,7 @@ final class RetentionOptions {
     }
 
     /** Returns {@code config} with the given options applied. */
-    StreamConfig over(StreamConfig config) {
+    StreamConfig applyTo(StreamConfig config) {
         Retention old = config.retention();
         return config.withRetention(new Retention(
                 age == null ? old.ageMax() : age,

@@ -41,8 +41,8 @@ import picocli.CommandLine.Option;
             "Example: seq 1 1000 | daybook stream append numbers --create",
             "         daybook stream append orders --producer import-7 <orders.txt   (safe to repeat after a failure)"
         })
-final class StreamAppend extends StreamCommand.OnStream {
-    private static final Duration OWNER_WAIT = Duration.ofSeconds(30);
+final class StreamAppend extends StreamCommand.SingleStreamCommand {
+    private static final Duration OWNERSHIP_TIMEOUT = Duration.ofSeconds(30);
 
     @Mixin
     private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
@@ -65,7 +65,7 @@ final class StreamAppend extends StreamCommand.OnStream {
             defaultValue = "text",
             description =
                     "input format: 'text' has one value per line; 'ndjson' (as in the HTTP API), 'json' and 'base64' have one record per line, as 'stream read' prints them; 'raw' makes the whole input one record. The JSON formats skip blank lines (default: text)")
-    private RecordEncoding form = RecordEncoding.TEXT;
+    private RecordEncoding format = RecordEncoding.TEXT;
 
     @Option(names = "--key", paramLabel = "KEY", description = "the key of every record")
     private @Nullable String key;
@@ -88,7 +88,7 @@ final class StreamAppend extends StreamCommand.OnStream {
     @Override
     protected void check() {
         super.check();
-        options.over(StreamConfig.DEFAULT);
+        options.applyTo(StreamConfig.DEFAULT);
         headers = headerOptions.stream().map(StreamAppend::header).toList();
     }
 
@@ -118,12 +118,12 @@ final class StreamAppend extends StreamCommand.OnStream {
                 }
             });
             int valueBytesMax = StreamConfig.DEFAULT.recordSizeMax().intBytes();
-            LineReader lines = new LineReader(job.input(), form.lineBytesMax(valueBytesMax));
-            RecordEncoding.Source source = form.source(job.input(), lines, valueBytesMax, this::marked);
-            long known = -1;
+            LineReader lines = new LineReader(job.input(), format.lineBytesMax(valueBytesMax));
+            RecordEncoding.Source source = format.source(job.input(), lines, valueBytesMax, this::withKeyAndHeaders);
+            long skipped = -1;
             try {
-                known = skipStored(namespace, writer, source);
-                append(job, writer, source, known);
+                skipped = skipStored(namespace, writer, source);
+                append(job, writer, source, skipped);
                 writer.close().join();
             } catch (IOException | RuntimeException failure) {
                 job.awaitOutcomes();
@@ -131,15 +131,15 @@ final class StreamAppend extends StreamCommand.OnStream {
                 // lost.
                 writer.close()
                         .exceptionally(alsoFailed -> {
-                            job.noteLoss(alsoFailed);
+                            job.recordLoss(alsoFailed);
                             return null;
                         })
                         .join();
-                throw job.failure(failure, summary(job, known >= 0));
+                throw job.failure(failure, summary(job, skipped >= 0));
             }
-            print(writer.committedTail(), job.stored(), known);
-            if (form == RecordEncoding.TEXT) {
-                lines.printRemark();
+            print(writer.committedTail(), job.stored(), skipped);
+            if (format == RecordEncoding.TEXT) {
+                lines.printWarning();
             }
             return ExitCode.OK;
         }
@@ -151,7 +151,7 @@ final class StreamAppend extends StreamCommand.OnStream {
         }
         options.requireSame(namespace, name());
         return namespace
-                .openWriter(name(), takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNER_WAIT))
+                .openWriter(name(), takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNERSHIP_TIMEOUT))
                 .join();
     }
 
@@ -188,7 +188,7 @@ final class StreamAppend extends StreamCommand.OnStream {
     /** Describes what a failed run has stored and, if it had started to append, how to resume it. */
     private String summary(ImportJob job, boolean started) {
         String stored = job.describeStored("records", "stream " + name());
-        if (!started || form == RecordEncoding.RAW) {
+        if (!started || format == RecordEncoding.RAW) {
             return stored;
         }
         return producer == null
@@ -196,28 +196,28 @@ final class StreamAppend extends StreamCommand.OnStream {
                 : stored + "; to resume, repeat the command with the whole input and the same --producer";
     }
 
-    private LogRecord marked(LogRecord record) {
-        LogRecord marked = key == null ? record : record.withKey(key.getBytes(StandardCharsets.UTF_8));
+    private LogRecord withKeyAndHeaders(LogRecord record) {
+        LogRecord withKeyAndHeaders = key == null ? record : record.withKey(key.getBytes(StandardCharsets.UTF_8));
         for (RecordHeader header : headers) {
-            marked = marked.withHeader(header);
+            withKeyAndHeaders = withKeyAndHeaders.withHeader(header);
         }
-        return marked;
+        return withKeyAndHeaders;
     }
 
-    private void print(long tail, long appended, long known) {
+    private void print(long tail, long appended, long skipped) {
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("stream", name());
         result.put("records", appended);
         result.put("tail", tail);
         if (producer != null) {
-            result.put("known", known);
+            result.put("known", skipped);
         }
         if (output.json()) {
             System.out.println(JsonOutput.line(result));
         } else {
             System.err.printf("appended %,d records to %s; its tail is %d%n", appended, name(), tail);
-            if (known > 0) {
-                System.err.printf("%,d were already stored%n", known);
+            if (skipped > 0) {
+                System.err.printf("%,d were already stored%n", skipped);
             }
         }
     }

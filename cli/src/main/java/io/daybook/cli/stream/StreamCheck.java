@@ -42,8 +42,8 @@ import picocli.CommandLine.Parameters;
                 "Checks a stream's metadata against its ledgers. It also reads the data that the next writer needs to open the stream. Exits with 7 if it finds a problem.",
         footer = {"", "Example: daybook stream check numbers --records"})
 final class StreamCheck extends ConnectedCommand {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final Set<StreamException.Code> DAMAGE =
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final Set<StreamException.Code> DAMAGE_CODES =
             Set.of(StreamException.Code.CORRUPT, StreamException.Code.DATA_LOSS);
 
     @Mixin
@@ -97,7 +97,8 @@ final class StreamCheck extends ConnectedCommand {
                     .formatted(segment.sequence(), segment.startOffset(), segment.endOffset()));
             return;
         }
-        LedgerMetadata ledger = Connection.unlessGone(connection.ledgers().metadata(new LedgerId(segment.ledger())));
+        LedgerMetadata ledger =
+                Connection.joinUnlessDeleted(connection.ledgers().metadata(new LedgerId(segment.ledger())));
         if (ledger == null) {
             problems.add("ledger %d of segment %d does not exist".formatted(segment.ledger(), segment.sequence()));
         } else if (segment.state().equals("CLOSED") && ledger.state() != LedgerState.CLOSED) {
@@ -127,22 +128,23 @@ final class StreamCheck extends ConnectedCommand {
         long next = info.head();
         try (StreamReader reader = stream.openReader(StartPosition.head()).join()) {
             while (next < info.tail()) {
-                Records some;
+                Records batch;
                 try {
-                    some = reader.next(10_000, 4 << 20, PATIENCE).join();
+                    batch = reader.next(10_000, 4 << 20, READ_TIMEOUT).join();
                 } catch (CompletionException failure) {
-                    if (Futures.cause(failure) instanceof StreamException broken && DAMAGE.contains(broken.code())) {
+                    if (Futures.cause(failure) instanceof StreamException broken
+                            && DAMAGE_CODES.contains(broken.code())) {
                         problems.add(String.valueOf(broken.getMessage()));
                         break;
                     }
                     throw failure;
                 }
-                if (some.isEmpty()) {
+                if (batch.isEmpty()) {
                     throw new CommandFailure(
                             ExitCode.UNAVAILABLE,
-                            "offset %d could not be read in %d s".formatted(next, PATIENCE.toSeconds()));
+                            "offset %d could not be read in %d s".formatted(next, READ_TIMEOUT.toSeconds()));
                 }
-                for (ReadRecord record : some) {
+                for (ReadRecord record : batch) {
                     next = record.offset() + 1;
                 }
             }

@@ -107,7 +107,7 @@ public final class StreamCommand extends CommandGroup {
     }
 
     /** Base class of the commands that operate on one stream. */
-    abstract static class OnStream extends Base {
+    abstract static class SingleStreamCommand extends Base {
         @Parameters(index = "0", paramLabel = "NAME", description = "the stream's name")
         private String name = "";
 
@@ -135,23 +135,24 @@ public final class StreamCommand extends CommandGroup {
         @Option(
                 names = "--segment-size",
                 paramLabel = "SIZE",
-                description = "start a new segment when the current one reaches this size (default: see 'stream defaults')")
+                description =
+                        "start a new segment when the current one reaches this size (default: see 'stream defaults')")
         private @Nullable DataSize segmentSize;
 
         @Mixin
         private final RetentionOptions retention = new RetentionOptions();
 
         /** Returns {@code defaults} with the given options applied. An invalid value is a usage error. */
-        StreamConfig over(StreamConfig defaults) {
+        StreamConfig applyTo(StreamConfig defaults) {
             return CommandFailure.checkUsage(() -> {
-                StreamConfig config = retention.over(defaults);
+                StreamConfig config = retention.applyTo(defaults);
                 config = replication == null ? config : config.withReplication(replication);
                 return segmentSize == null ? config : config.withSegmentSizeMax(segmentSize);
             });
         }
 
         LogStream create(Namespace namespace, String name) {
-            return namespace.create(name, over(namespace.defaults().join())).join();
+            return namespace.create(name, applyTo(namespace.defaults().join())).join();
         }
 
         /** Fails if a setting that was given differs from that of the existing stream. */
@@ -160,7 +161,7 @@ public final class StreamCommand extends CommandGroup {
                 return;
             }
             StreamConfig config = namespace.describe(name).join().config();
-            if (!over(config).equals(config)) {
+            if (!applyTo(config).equals(config)) {
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
                         "stream %s exists with other settings (replication %s, segment size %s, retention %s); omit the options that differ, or change the stream with 'daybook stream configure'"
@@ -188,14 +189,14 @@ public final class StreamCommand extends CommandGroup {
             name = "create",
             description = "Creates an empty stream.",
             footer = {"", "Example: daybook stream create orders --replication 3/3/2"})
-    static final class Create extends OnStream {
+    static final class Create extends SingleStreamCommand {
         @Mixin
         private final CreateOptions options = new CreateOptions();
 
         @Override
         protected void check() {
             super.check();
-            options.over(StreamConfig.DEFAULT);
+            options.applyTo(StreamConfig.DEFAULT);
         }
 
         @Override
@@ -210,7 +211,7 @@ public final class StreamCommand extends CommandGroup {
             description = "Lists the names of the streams.",
             footer = {"", "Example: daybook stream list --prefix orders/ -o json"})
     static final class ListAll extends Base {
-        private static final int PAGE = 10_000;
+        private static final int PAGE_SIZE = 10_000;
 
         @Option(names = "--prefix", paramLabel = "TEXT", description = "list only names with this prefix")
         private String prefix = "";
@@ -235,13 +236,13 @@ public final class StreamCommand extends CommandGroup {
             String last = after;
             long left = limit;
             while (left > 0) {
-                int most = (int) Math.min(PAGE, left);
-                List<String> page = namespace.list(prefix, last, most).join();
+                int pageSize = (int) Math.min(PAGE_SIZE, left);
+                List<String> page = namespace.list(prefix, last, pageSize).join();
                 for (String name : page) {
                     out.line(output.json() ? JsonOutput.line(Map.of("name", name)) : name);
                     last = name;
                 }
-                left = page.size() < most ? 0 : left - most;
+                left = page.size() < pageSize ? 0 : left - pageSize;
             }
             out.flush();
             return ExitCode.OK;
@@ -252,7 +253,7 @@ public final class StreamCommand extends CommandGroup {
             name = "info",
             description = "Prints a stream's offsets, settings, owner and segments.",
             footer = {"", "Example: daybook stream info orders"})
-    static final class Info extends OnStream {
+    static final class Info extends SingleStreamCommand {
         @Override
         int run(Namespace namespace) {
             print(namespace.describe(name()).join(), output.json());
@@ -307,7 +308,7 @@ public final class StreamCommand extends CommandGroup {
             name = "delete",
             description = "Deletes a stream permanently. Its writer is fenced, and its name can be reused immediately.",
             footer = {"", "Example: daybook stream delete numbers --yes"})
-    static final class Delete extends OnStream {
+    static final class Delete extends SingleStreamCommand {
         @Mixin
         private final ConfirmOptions confirm = new ConfirmOptions();
 
@@ -315,11 +316,11 @@ public final class StreamCommand extends CommandGroup {
         int run(Namespace namespace) {
             LogStream stream = open(namespace);
             StreamInfo info = stream.describe().join();
-            String what = "stream %s (%d records)".formatted(name(), info.recordCount());
-            boolean proceed = confirm.proceed("delete " + what);
+            String description = "stream %s (%d records)".formatted(name(), info.recordCount());
+            boolean proceed = confirm.proceed("delete " + description);
             if (proceed) {
                 stream.delete().join();
-                System.err.println("deleted " + what);
+                System.err.println("deleted " + description);
             }
             output.deleted("stream", name(), proceed);
             return ExitCode.OK;

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
         description =
                 "Changes a stream's retention and segment settings, and prints the result. Without options it only prints. A writer applies the new settings when it is next opened.",
         footer = {"", "Example: daybook stream config numbers --retention-age 7d"})
-final class StreamConfigure extends StreamCommand.OnStream {
+final class StreamConfigure extends StreamCommand.SingleStreamCommand {
     @Mixin
     private final RetentionOptions retention = new RetentionOptions();
 
@@ -29,25 +29,29 @@ final class StreamConfigure extends StreamCommand.OnStream {
             description = "start a new segment when the current one reaches this size")
     private @Nullable DataSize segmentSize;
 
-    @Option(names = "--segment-age", paramLabel = "TIME", description = "start a new segment when the current one has records and reaches this age")
+    @Option(
+            names = "--segment-age",
+            paramLabel = "TIME",
+            description = "start a new segment when the current one has records and reaches this age")
     private @Nullable Duration segmentAge;
 
     @Override
     protected void check() {
         super.check();
-        CommandFailure.checkUsage(() -> over(StreamConfig.DEFAULT));
+        CommandFailure.checkUsage(() -> applyOptions(StreamConfig.DEFAULT));
     }
 
-    private StreamConfig over(StreamConfig config) {
-        StreamConfig next = retention.over(config);
+    private StreamConfig applyOptions(StreamConfig config) {
+        StreamConfig next = retention.applyTo(config);
         next = segmentSize == null ? next : next.withSegmentSizeMax(segmentSize);
         return segmentAge == null ? next : next.withSegmentAgeMax(segmentAge);
     }
 
     @Override
     int run(Namespace namespace) {
-        boolean asks = retention.isEmpty() && segmentSize == null && segmentAge == null;
-        StreamInfo info = (asks ? namespace.describe(name()) : namespace.configure(name(), this::over)).join();
+        boolean printOnly = retention.isEmpty() && segmentSize == null && segmentAge == null;
+        StreamInfo info =
+                (printOnly ? namespace.describe(name()) : namespace.configure(name(), this::applyOptions)).join();
         StreamCommand.print(info, output.json());
         return ExitCode.OK;
     }

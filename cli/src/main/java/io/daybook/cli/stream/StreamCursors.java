@@ -59,7 +59,7 @@ final class StreamCursors extends CommandGroup {
     }
 
     /** Base class of the commands that operate on one cursor. */
-    abstract static class OnCursor extends StreamCommand.OnStream {
+    abstract static class SingleCursorCommand extends StreamCommand.SingleStreamCommand {
         @Parameters(index = "1", paramLabel = "CURSOR", description = "the cursor's name")
         private String cursor = "";
 
@@ -72,7 +72,7 @@ final class StreamCursors extends CommandGroup {
             name = "list",
             description = "Lists the cursors of a stream, with their lag behind the tail.",
             footer = {"", "Example: daybook stream cursor list numbers"})
-    static final class ListAll extends StreamCommand.OnStream {
+    static final class ListAll extends StreamCommand.SingleStreamCommand {
         @Override
         int run(Namespace namespace) {
             LogStream stream = open(namespace);
@@ -102,7 +102,7 @@ final class StreamCursors extends CommandGroup {
             name = "set",
             description = "Moves a cursor to an offset, also backwards, and creates it if necessary.",
             footer = {"", "Example: daybook stream cursor set numbers reports 1000"})
-    static final class Set extends OnCursor {
+    static final class Set extends SingleCursorCommand {
         @Parameters(index = "2", paramLabel = "OFFSET", description = "the offset of the next record to consume")
         private long offset;
 
@@ -148,7 +148,7 @@ final class StreamCursors extends CommandGroup {
             name = "delete",
             description = "Deletes a cursor.",
             footer = {"", "Example: daybook stream cursor delete numbers reports --yes"})
-    static final class Delete extends OnCursor {
+    static final class Delete extends SingleCursorCommand {
         @Mixin
         private final ConfirmOptions confirm = new ConfirmOptions();
 

@@ -21,13 +21,13 @@ final class StreamDefaults extends StreamCommand.Base {
     @Override
     protected void check() {
         super.check();
-        options.over(StreamConfig.DEFAULT);
+        options.applyTo(StreamConfig.DEFAULT);
     }
 
     @Override
     int run(Namespace namespace) {
         StreamConfig before = namespace.defaults().join();
-        StreamConfig after = options.over(before);
+        StreamConfig after = options.applyTo(before);
         if (!after.equals(before)) {
             namespace.setDefaults(after).join();
         }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
         description =
                 "Abandons a segment whose bookies are permanently lost, so that the stream can be written again. The segment's records are lost, and readers are notified of the gap.",
         footer = {"", "Example: daybook stream force-close numbers --segment 7 --yes"})
-final class StreamForceClose extends StreamCommand.OnStream {
+final class StreamForceClose extends StreamCommand.SingleStreamCommand {
     @Option(
             names = "--segment",
             required = true,

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Base class of the commands that print the records of a stream, and optionally commit their offsets to a cursor. */
-abstract class StreamPrinter extends StreamCommand.OnStream {
+abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     private static final long RETRY_BACKOFF_MILLIS = 500;
 
     @Option(
@@ -30,7 +30,7 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
             paramLabel = "FORMAT",
             description =
                     "output format: 'text' prints one value per line; 'ndjson' one record per line, as in the HTTP API; 'json' one record per line, with text values; 'base64' one encoded value per line; 'raw' the values without separators (default: text)")
-    private @Nullable RecordEncoding form;
+    private @Nullable RecordEncoding format;
 
     @Option(
             names = {"-n", "--last"},
@@ -74,11 +74,11 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
         if (takeOver && cursorName == null) {
             throw new CommandFailure(ExitCode.USAGE, "--take-over applies to a cursor; add --cursor NAME");
         }
-        if (output.json() && form != null && !form.isJson()) {
+        if (output.json() && format != null && !format.isJson()) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "--format %s and --output json contradict each other; keep one"
-                            .formatted(form.name().toLowerCase(Locale.ROOT)));
+                            .formatted(format.name().toLowerCase(Locale.ROOT)));
         }
         start = from != null ? from.start() : last != null ? StartPosition.last(last) : null;
     }
@@ -140,7 +140,7 @@ abstract class StreamPrinter extends StreamCommand.OnStream {
     }
 
     private void write(Records records) {
-        RecordEncoding chosen = form != null ? form : output.json() ? RecordEncoding.JSON : RecordEncoding.TEXT;
+        RecordEncoding chosen = format != null ? format : output.json() ? RecordEncoding.JSON : RecordEncoding.TEXT;
         records.forEach(record -> chosen.print(out, record));
         out.flush();
     }

@@ -103,8 +103,8 @@ final class StreamRead extends StreamPrinter {
         try (StreamReader reader = stream.openReader(start).join()) {
             long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;
             while (reader.offset() < end) {
-                int most = (int) Math.min(10_000, end - reader.offset());
-                Records records = printNext(reader, reader.next(most, 4 << 20, READ_TIMEOUT));
+                int batchSize = (int) Math.min(10_000, end - reader.offset());
+                Records records = printNext(reader, reader.next(batchSize, 4 << 20, READ_TIMEOUT));
                 if (records.isEmpty() && !keepWaiting) {
                     return false;
                 }

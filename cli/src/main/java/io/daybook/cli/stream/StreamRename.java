@@ -11,14 +11,14 @@ import picocli.CommandLine.Parameters;
         name = "rename",
         description = "Renames a stream. Open readers and writers are not affected.",
         footer = {"", "Example: daybook stream rename numbers figures"})
-final class StreamRename extends StreamCommand.OnStream {
+final class StreamRename extends StreamCommand.SingleStreamCommand {
     @Parameters(index = "1", paramLabel = "NEW", description = "the new name")
-    private String next = "";
+    private String newName = "";
 
     @Override
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
-        stream.rename(next).join();
+        stream.rename(newName).join();
         StreamCommand.print(stream.describe().join(), output.json());
         return ExitCode.OK;
     }

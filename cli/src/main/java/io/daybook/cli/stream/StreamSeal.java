@@ -13,12 +13,16 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream seal}: permanently closes a stream for appends. */
 @Command(
         name = "seal",
-        description = "Seals a stream permanently. No more records can be appended, and readers receive an end-of-stream signal.",
+        description =
+                "Seals a stream permanently. No more records can be appended, and readers receive an end-of-stream signal.",
         footer = {"", "Example: daybook stream seal numbers"})
-final class StreamSeal extends StreamCommand.OnStream {
-    private static final Duration OWNER_WAIT = Duration.ofSeconds(30);
+final class StreamSeal extends StreamCommand.SingleStreamCommand {
+    private static final Duration OWNERSHIP_TIMEOUT = Duration.ofSeconds(30);
 
-    @Option(names = "--take-over", description = "fence the current owner of the stream, instead of waiting up to 30 s for it to release the stream")
+    @Option(
+            names = "--take-over",
+            description =
+                    "fence the current owner of the stream, instead of waiting up to 30 s for it to release the stream")
     private boolean takeOver;
 
     @Mixin
@@ -28,7 +32,7 @@ final class StreamSeal extends StreamCommand.OnStream {
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
         if (confirm.proceed("seal stream " + name())) {
-            stream.seal(takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNER_WAIT))
+            stream.seal(takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNERSHIP_TIMEOUT))
                     .join();
         }
         StreamCommand.print(stream.describe().join(), output.json());

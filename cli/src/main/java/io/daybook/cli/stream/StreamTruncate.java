@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
             "Example: daybook stream truncate numbers --before 1000",
             "         daybook stream truncate numbers --before -7d"
         })
-final class StreamTruncate extends StreamCommand.OnStream {
+final class StreamTruncate extends StreamCommand.SingleStreamCommand {
     @Option(names = "--before", required = true, paramLabel = "POSITION", description = Positions.SYNTAX)
     private StartPosition before = StartPosition.head();
 

@@ -10,23 +10,23 @@ public final class CommandFailure extends RuntimeException {
     private final int exitCode;
     private final boolean quiet;
 
-    public CommandFailure(int exitCode, String sentence) {
-        this(exitCode, sentence, null);
+    public CommandFailure(int exitCode, String message) {
+        this(exitCode, message, null);
     }
 
-    public CommandFailure(int exitCode, String sentence, @Nullable Throwable cause) {
-        this(exitCode, sentence, cause, false);
+    public CommandFailure(int exitCode, String message, @Nullable Throwable cause) {
+        this(exitCode, message, cause, false);
     }
 
-    private CommandFailure(int exitCode, String sentence, @Nullable Throwable cause, boolean quiet) {
-        super(sentence, cause);
+    private CommandFailure(int exitCode, String message, @Nullable Throwable cause, boolean quiet) {
+        super(message, cause);
         this.exitCode = exitCode;
         this.quiet = quiet;
     }
 
     /** Returns a failure that sets the exit code but whose message is not printed. */
-    public static CommandFailure quiet(int exitCode, String sentence) {
-        return new CommandFailure(exitCode, sentence, null, true);
+    public static CommandFailure quiet(int exitCode, String message) {
+        return new CommandFailure(exitCode, message, null, true);
     }
 
     /** Builds a value from command-line arguments, and turns an {@link IllegalArgumentException} into a usage error. */

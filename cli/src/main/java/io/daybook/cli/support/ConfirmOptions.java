@@ -16,14 +16,15 @@ public final class ConfirmOptions {
      *
      * @throws CommandFailure if neither option was given
      */
-    public boolean proceed(String what) {
+    public boolean proceed(String action) {
         if (dryRun) {
-            System.err.println("would " + what);
+            System.err.println("would " + action);
             return false;
         }
         if (!yes) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "this would " + what + " permanently; add --yes to confirm, or --dry-run to preview");
+                    ExitCode.USAGE,
+                    "this would " + action + " permanently; add --yes to confirm, or --dry-run to preview");
         }
         return true;
     }

@@ -17,9 +17,9 @@ public final class DryRunOptions {
     }
 
     /** Returns whether the command should perform {@code action}. A dry run prints the action and returns false. */
-    public boolean proceed(String what) {
+    public boolean proceed(String action) {
         if (dryRun) {
-            System.err.println("would " + what);
+            System.err.println("would " + action);
         }
         return !dryRun;
     }

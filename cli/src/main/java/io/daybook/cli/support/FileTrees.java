@@ -13,8 +13,8 @@ public final class FileTrees {
     private FileTrees() {}
 
     /** Deletes {@code root} recursively. Symbolic links are removed, not followed. */
-    public static void delete(Path folder) throws IOException {
-        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+    public static void delete(Path root) throws IOException {
+        Files.walkFileTree(root, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 Files.delete(file);

@@ -8,7 +8,8 @@ public final class Ports {
         if (port < 0 || port > 65_535) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "%s is %d, which is not a valid port; use 1 to 65535, or 0 for any free port".formatted(option, port));
+                    "%s is %d, which is not a valid port; use 1 to 65535, or 0 for any free port"
+                            .formatted(option, port));
         }
         return port;
     }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * the servers in a try-with-resources statement, so that it is closed after them.
  */
 public final class ShutdownSignal implements AutoCloseable {
-    private final CompletableFuture<@Nullable Void> told = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> received = new CompletableFuture<>();
     private final CountDownLatch closed = new CountDownLatch(1);
 
     public ShutdownSignal() {
         Threads.onExit(() -> {
-            told.complete(null);
+            received.complete(null);
             try {
                 if (!closed.await(60, TimeUnit.SECONDS)) {
                     System.err.println("daybook: the shutdown did not finish within a minute; exiting anyway");
@@ -32,7 +32,7 @@ public final class ShutdownSignal implements AutoCloseable {
 
     /** Blocks until the process receives a shutdown signal. */
     public void await() {
-        await(told);
+        await(received);
     }
 
     /**
@@ -40,12 +40,13 @@ public final class ShutdownSignal implements AutoCloseable {
      */
     public void await(CompletableFuture<?> other) {
         Blocking.await(
-                CompletableFuture.anyOf(told, other), e -> new CommandFailure(ExitCode.INTERRUPTED, "interrupted", e));
+                CompletableFuture.anyOf(received, other),
+                e -> new CommandFailure(ExitCode.INTERRUPTED, "interrupted", e));
     }
 
     /** Returns whether the process has received a shutdown signal. */
-    public boolean told() {
-        return told.isDone();
+    public boolean received() {
+        return received.isDone();
     }
 
     /** Lets the process exit. */

@@ -58,20 +58,20 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  * Existing files are never overwritten, and all files are readable only by their owner.
  */
 final class CertificateAuthority {
-    private static final Duration OWN_LIFE = Duration.ofDays(3650);
+    private static final Duration CA_VALIDITY = Duration.ofDays(3650);
     // Certificates are backdated by this much, because the clocks of other machines may be behind.
-    private static final Duration SKEW = Duration.ofHours(1);
+    private static final Duration CLOCK_SKEW = Duration.ofHours(1);
     private static final String CURVE = "secp256r1";
     private static final String SIGNATURE = "SHA256withECDSA";
-    private static final Set<String> OF_SERVERS = Set.of(PeerName.BOOKIE, PeerName.PROXY);
+    private static final Set<String> SERVER_KINDS = Set.of(PeerName.BOOKIE, PeerName.PROXY);
 
-    private final Path folder;
+    private final Path directory;
     private final String cluster;
     private final PrivateKey key;
     private final X509Certificate certificate;
 
-    private CertificateAuthority(Path folder, String cluster, PrivateKey key, X509Certificate certificate) {
-        this.folder = folder;
+    private CertificateAuthority(Path directory, String cluster, PrivateKey key, X509Certificate certificate) {
+        this.directory = directory;
         this.cluster = cluster;
         this.key = key;
         this.certificate = certificate;
@@ -81,30 +81,30 @@ final class CertificateAuthority {
     record Issued(PeerName peer, Path file, Instant until) {}
 
     /** Opens the CA in {@code directory}, or creates one if there is none. */
-    static CertificateAuthority openOrMake(Path folder, String cluster) {
+    static CertificateAuthority openOrCreate(Path directory, String cluster) {
         try {
             Directories.make(
-                    folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            return Files.exists(keyOf(folder)) || Files.exists(certificateOf(folder))
-                    ? open(folder, cluster)
-                    : make(folder, cluster);
+                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            return Files.exists(keyOf(directory)) || Files.exists(certificateOf(directory))
+                    ? open(directory, cluster)
+                    : create(directory, cluster);
         } catch (IOException unusable) {
-            throw failed(folder, unusable);
+            throw failed(directory, unusable);
         }
     }
 
-    private static CertificateAuthority open(Path folder, String cluster) {
-        TlsCredentials own = TlsCredentials.load(
-                new TlsConfig(certificateOf(folder), keyOf(folder), certificateOf(folder), null, false));
-        X509Certificate certificate = own.chain().get(0);
-        String its = organisation(certificate);
-        if (!its.equals(cluster)) {
+    private static CertificateAuthority open(Path directory, String cluster) {
+        TlsCredentials credentials = TlsCredentials.load(
+                new TlsConfig(certificateOf(directory), keyOf(directory), certificateOf(directory), null, false));
+        X509Certificate certificate = credentials.chain().get(0);
+        String existingCluster = organisation(certificate);
+        if (!existingCluster.equals(cluster)) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
                     "the certificate authority in %s belongs to cluster '%s'; pass --cluster %s, or use another directory"
-                            .formatted(folder, its, its));
+                            .formatted(directory, existingCluster, existingCluster));
         }
-        return new CertificateAuthority(folder, cluster, Objects.requireNonNull(own.key()), certificate);
+        return new CertificateAuthority(directory, cluster, Objects.requireNonNull(credentials.key()), certificate);
     }
 
     private static String organisation(X509Certificate certificate) {
@@ -120,7 +120,7 @@ final class CertificateAuthority {
         }
     }
 
-    private static CertificateAuthority make(Path folder, String cluster) throws IOException {
+    private static CertificateAuthority create(Path directory, String cluster) throws IOException {
         KeyPair pair = newPair();
         X500Name name = new X500NameBuilder()
                 .addRDN(BCStyle.O, cluster)
@@ -129,7 +129,12 @@ final class CertificateAuthority {
         Instant now = now();
         try {
             var builder = new JcaX509v3CertificateBuilder(
-                    name, serial(), Date.from(now.minus(SKEW)), Date.from(now.plus(OWN_LIFE)), name, pair.getPublic());
+                    name,
+                    serial(),
+                    Date.from(now.minus(CLOCK_SKEW)),
+                    Date.from(now.plus(CA_VALIDITY)),
+                    name,
+                    pair.getPublic());
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             builder.addExtension(
@@ -137,23 +142,23 @@ final class CertificateAuthority {
                     false,
                     new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
             X509Certificate certificate = signed(builder, pair.getPrivate());
-            write(keyOf(folder), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
-            write(certificateOf(folder), pem("CERTIFICATE", certificate.getEncoded()));
-            return new CertificateAuthority(folder, cluster, pair.getPrivate(), certificate);
+            write(keyOf(directory), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
+            write(certificateOf(directory), pem("CERTIFICATE", certificate.getEncoded()));
+            return new CertificateAuthority(directory, cluster, pair.getPrivate(), certificate);
         } catch (GeneralSecurityException refused) {
             throw new IllegalStateException("this JVM cannot create certificates", refused);
         }
     }
 
     /** Returns the path of the CA certificate, which peers must trust. */
-    static Path certificateOf(Path folder) {
-        return folder.resolve("authority.pem");
+    static Path certificateOf(Path directory) {
+        return directory.resolve("authority.pem");
     }
 
     /** Returns the path of the file with the key and certificate of {@code peer}. The file may not exist yet. */
-    static Path fileOf(Path folder, PeerName peer) {
+    static Path fileOf(Path directory, PeerName peer) {
         // A bookie id may be an address with a ':', which some file systems do not allow in names.
-        return folder.resolve("%s-%s.pem".formatted(peer.kind(), peer.name().replace(':', '_')));
+        return directory.resolve("%s-%s.pem".formatted(peer.kind(), peer.name().replace(':', '_')));
     }
 
     /**
@@ -162,18 +167,18 @@ final class CertificateAuthority {
      * @param kind the kind of peer, such as {@link PeerName#BOOKIE}
      * @param hosts the host names and IP addresses at which the peer is reached
      */
-    Issued issue(String kind, String name, List<String> hosts, Duration life) {
+    Issued issue(String kind, String name, List<String> hosts, Duration validity) {
         PeerName peer = new PeerName(cluster, kind, name);
-        Path file = fileOf(folder, peer);
+        Path file = fileOf(directory, peer);
         if (Files.exists(file)) {
             throw exists(file);
         }
         Instant now = now();
-        Instant until = earlier(now.plus(life), certificate.getNotAfter().toInstant());
+        Instant until = earlier(now.plus(validity), certificate.getNotAfter().toInstant());
         try {
             KeyPair pair = newPair();
-            X509Certificate made = certify(peer, hosts, pair, now, until);
-            write(file, pem("PRIVATE KEY", pair.getPrivate().getEncoded()) + pem("CERTIFICATE", made.getEncoded()));
+            X509Certificate issued = certify(peer, hosts, pair, now, until);
+            write(file, pem("PRIVATE KEY", pair.getPrivate().getEncoded()) + pem("CERTIFICATE", issued.getEncoded()));
         } catch (IOException unwritable) {
             throw failed(file, unwritable);
         } catch (GeneralSecurityException refused) {
@@ -191,7 +196,7 @@ final class CertificateAuthority {
         var builder = new JcaX509v3CertificateBuilder(
                 new JcaX509CertificateHolder(certificate).getSubject(),
                 serial(),
-                Date.from(now.minus(SKEW)),
+                Date.from(now.minus(CLOCK_SKEW)),
                 Date.from(until),
                 subject,
                 pair.getPublic());
@@ -201,7 +206,7 @@ final class CertificateAuthority {
             boolean address = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
             names.add(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));
         }
-        KeyPurposeId[] purposes = OF_SERVERS.contains(peer.kind())
+        KeyPurposeId[] purposes = SERVER_KINDS.contains(peer.kind())
                 ? new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth}
                 : new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth};
         JcaX509ExtensionUtils keys = new JcaX509ExtensionUtils();
@@ -215,11 +220,11 @@ final class CertificateAuthority {
         return signed(builder, key);
     }
 
-    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, PrivateKey by)
+    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, PrivateKey signingKey)
             throws GeneralSecurityException {
         try {
             return new JcaX509CertificateConverter()
-                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(by)));
+                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(signingKey)));
         } catch (OperatorCreationException refused) {
             throw new GeneralSecurityException(refused);
         }
@@ -252,24 +257,24 @@ final class CertificateAuthority {
         return one.isBefore(other) ? one : other;
     }
 
-    private static Path keyOf(Path folder) {
-        return folder.resolve("authority-key.pem");
+    private static Path keyOf(Path directory) {
+        return directory.resolve("authority-key.pem");
     }
 
-    private static String pem(String what, byte[] encoded) {
+    private static String pem(String label, byte[] encoded) {
         String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(encoded);
-        return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(what, text, what);
+        return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, text, label);
     }
 
     private static void write(Path file, String text) throws IOException {
-        var onlyOurs = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-        try (var out =
-                Files.newByteChannel(file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), onlyOurs)) {
+        var ownerOnly = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        try (var out = Files.newByteChannel(
+                file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), ownerOnly)) {
             var bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
             while (bytes.hasRemaining()) {
                 out.write(bytes);
             }
-        } catch (FileAlreadyExistsException there) {
+        } catch (FileAlreadyExistsException existing) {
             throw exists(file);
         }
     }
@@ -280,10 +285,10 @@ final class CertificateAuthority {
                 "%s already exists and is not overwritten; move it away to create a new one".formatted(file));
     }
 
-    private static CommandFailure failed(Path place, IOException problem) {
+    private static CommandFailure failed(Path path, IOException problem) {
         return new CommandFailure(
                 ExitCode.FAILED,
-                "cannot write certificates at %s: %s".formatted(place, FileReason.of(problem)),
+                "cannot write certificates at %s: %s".formatted(path, FileReason.of(problem)),
                 problem);
     }
 }

@@ -20,76 +20,78 @@ import java.util.Map;
 /** The TLS certificates of a {@code dev} cluster. They are created on first use and stored with the cluster's data. */
 public final class DevCertificates {
     private static final String CLUSTER = "dev";
-    private static final PeerName COMMANDS = new PeerName(CLUSTER, PeerName.CLIENT, "admin");
+    private static final PeerName ADMIN_CLIENT = new PeerName(CLUSTER, PeerName.CLIENT, "admin");
     // Long, because these certificates are never renewed.
-    private static final Duration LIFE = Duration.ofDays(3650);
+    private static final Duration VALIDITY = Duration.ofDays(3650);
 
-    private final Path folder;
+    private final Path directory;
     private final CertificateAuthority authority;
     private int bookies;
 
-    private DevCertificates(Path folder, CertificateAuthority authority) {
-        this.folder = folder;
+    private DevCertificates(Path directory, CertificateAuthority authority) {
+        this.directory = directory;
         this.authority = authority;
     }
 
     /** Opens or creates the certificate authority in {@code directory}, and the client certificate for CLI commands. */
-    public static DevCertificates in(Path folder) {
-        DevCertificates certificates = new DevCertificates(folder, CertificateAuthority.openOrMake(folder, CLUSTER));
-        certificates.make(COMMANDS, List.of());
+    public static DevCertificates openOrCreate(Path directory) {
+        DevCertificates certificates =
+                new DevCertificates(directory, CertificateAuthority.openOrCreate(directory, CLUSTER));
+        certificates.issueIfMissing(ADMIN_CLIENT, List.of());
         return certificates;
     }
 
-    public Path folder() {
-        return folder;
+    public Path directory() {
+        return directory;
     }
 
     /**
      * Returns the TLS settings with which CLI commands connect to the cluster whose certificates are in
      * {@code directory}.
      */
-    public static TlsSettings ofCommands(Path folder) {
+    public static TlsSettings clientSettings(Path directory) {
         return new TlsSettings(
                 TlsMode.REQUIRED,
                 TlsConfig.of(
-                        CertificateAuthority.fileOf(folder, COMMANDS), CertificateAuthority.certificateOf(folder)));
+                        CertificateAuthority.fileOf(directory, ADMIN_CLIENT),
+                        CertificateAuthority.certificateOf(directory)));
     }
 
     /**
      * Returns the TLS settings of the next bookie, and creates its certificate if necessary. The certificate contains
      * the bookie id, so a new bookie's id is chosen here, before the bookie starts.
      */
-    public Map<String, String> ofBookie(Layout directories) {
+    public Map<String, String> nextBookieSettings(Layout directories) {
         bookies++;
-        String id = nameIn(Layout.identity(directories.journal()), "b" + bookies);
+        String id = readBookieId(Layout.identity(directories.journal()), "b" + bookies);
         PeerName peer = new PeerName(CLUSTER, PeerName.BOOKIE, id);
-        make(peer, TlsCommand.LOOPBACK);
+        issueIfMissing(peer, TlsCommand.LOOPBACK);
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("bookie.tls.mode", TlsMode.REQUIRED.toString());
         settings.put(
                 "bookie.tls.certificate",
-                CertificateAuthority.fileOf(folder, peer).toString());
+                CertificateAuthority.fileOf(directory, peer).toString());
         settings.put(
                 "bookie.tls.authorities",
-                CertificateAuthority.certificateOf(folder).toString());
+                CertificateAuthority.certificateOf(directory).toString());
         return settings;
     }
 
-    private static String nameIn(Path identity, String otherwise) {
+    private static String readBookieId(Path identity, String defaultId) {
         try {
             return Files.exists(identity)
                     ? BookieIdentity.decode(Files.readAllBytes(identity))
                             .bookie()
                             .value()
-                    : otherwise;
+                    : defaultId;
         } catch (IOException unreadable) {
             throw new CommandFailure(ExitCode.FAILED, "cannot read " + FileReason.of(unreadable), unreadable);
         }
     }
 
-    private void make(PeerName peer, List<String> hosts) {
-        if (!Files.exists(CertificateAuthority.fileOf(folder, peer))) {
-            authority.issue(peer.kind(), peer.name(), hosts, LIFE);
+    private void issueIfMissing(PeerName peer, List<String> hosts) {
+        if (!Files.exists(CertificateAuthority.fileOf(directory, peer))) {
+            authority.issue(peer.kind(), peer.name(), hosts, VALIDITY);
         }
     }
 }

@@ -35,7 +35,7 @@ public final class TlsCommand extends CommandGroup {
             footer = {"", "Example: daybook tls init certificates bookie/b1@10.0.0.11 bookie/b2@10.0.0.12 client/app"})
     static final class Init implements Callable<Integer> {
         @Parameters(index = "0", paramLabel = "DIR", description = "directory for the certificates; created if missing")
-        private Path folder = Path.of("");
+        private Path directory = Path.of("");
 
         @Parameters(
                 index = "1..*",
@@ -62,20 +62,20 @@ public final class TlsCommand extends CommandGroup {
         private final OutputOptions output = new OutputOptions();
 
         /** A peer argument, parsed. */
-        private record Wanted(String kind, String name, List<String> hosts) {}
+        private record PeerRequest(String kind, String name, List<String> hosts) {}
 
         @Override
         public Integer call() {
             if (days < 1 || days > 3650) {
                 throw new CommandFailure(ExitCode.USAGE, "--days is %d but must be between 1 and 3650".formatted(days));
             }
-            List<Wanted> wanted = new ArrayList<>();
+            List<PeerRequest> requests = new ArrayList<>();
             for (String peer : peers.isEmpty() ? List.of("client/admin") : peers) {
-                wanted.add(parse(peer));
+                requests.add(parse(peer));
             }
-            CertificateAuthority authority = CertificateAuthority.openOrMake(folder, cluster);
+            CertificateAuthority authority = CertificateAuthority.openOrCreate(directory, cluster);
             Table table = new Table("peer", "file", "until");
-            for (Wanted each : wanted) {
+            for (PeerRequest each : requests) {
                 CertificateAuthority.Issued issued =
                         authority.issue(each.kind, each.name, each.hosts, Duration.ofDays(days));
                 table.row(
@@ -85,17 +85,17 @@ public final class TlsCommand extends CommandGroup {
             return ExitCode.OK;
         }
 
-        private Wanted parse(String text) {
+        private PeerRequest parse(String text) {
             int at = text.indexOf('@');
             String peer = at < 0 ? text : text.substring(0, at);
-            PeerName known = PeerName.parse("daybook://%s/%s".formatted(cluster, peer));
-            if (known == null) {
+            PeerName peerName = PeerName.parse("daybook://%s/%s".formatted(cluster, peer));
+            if (peerName == null) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "'%s' of cluster '%s' is not a valid peer; use bookie/ID, proxy/NAME or client/NAME, with letters, digits, '.', '_', '-' and ':' only"
                                 .formatted(peer, cluster));
             }
-            boolean server = !known.kind().equals(PeerName.CLIENT);
+            boolean server = !peerName.kind().equals(PeerName.CLIENT);
             List<String> hosts = at < 0
                     ? server ? LOOPBACK : List.of()
                     : List.of(text.substring(at + 1).split(","));
@@ -105,7 +105,7 @@ public final class TlsCommand extends CommandGroup {
                         "'%s' has no valid list of hosts after the '@'; use host names or addresses, separated by commas"
                                 .formatted(text));
             }
-            return new Wanted(known.kind(), known.name(), hosts);
+            return new PeerRequest(peerName.kind(), peerName.name(), hosts);
         }
     }
 }

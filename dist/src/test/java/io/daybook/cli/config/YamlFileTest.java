@@ -70,7 +70,7 @@ class YamlFileTest {
                 .hasMessageContaining("keys with values");
         assertThatThrownBy(() -> ConfigFile.open(broken, Map.of()).tree())
                 .isInstanceOf(CommandFailure.class)
-                .hasMessageContaining("not readable as YAML");
+                .hasMessageContaining("invalid YAML");
         assertThatThrownBy(() -> ConfigFile.open(twice, Map.of()).tree()).hasMessageContaining("twice.yaml:2");
         assertThatThrownBy(() -> ConfigFile.open(missing, Map.of()).tree())
                 .hasMessageContaining("there is no configuration file");
@@ -109,7 +109,11 @@ class YamlFileTest {
         refuses("memory: 1GiB\n\u001a", "bookie.yaml:2", "U+001A");
         refuses("memory:1GiB\n", "bookie.yaml:1", "a space after the colon");
         refuses("bookie:\n  folder: &f /data\n  bind: *f\n", "bookie.yaml:3", "write the value itself");
-        refuses("{a: ".repeat(20) + "1" + "}".repeat(20), "bookie.yaml:1", "deeper than any setting", "indentation");
+        refuses(
+                "{a: ".repeat(20) + "1" + "}".repeat(20),
+                "bookie.yaml:1",
+                "nested more deeply than any setting",
+                "indentation");
     }
 
     private void refuses(String text, String... words) {
