@@ -2,9 +2,12 @@ package io.daybook.namespace.access;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
@@ -22,8 +25,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The rules of one namespace in the metadata store. Safe from any thread; what it says comes on the loop.
@@ -31,12 +32,11 @@ import org.slf4j.LoggerFactory;
  * <p>While the store does not answer, the rules that were read last count.
  */
 public final class AccessStore {
-    private static final Logger LOG = LoggerFactory.getLogger(AccessStore.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final long PAUSE_NANOS = 100_000_000;
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
+    private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
     /** Rules are read so often, whether the store tells of changes or not: a revocation must not wait for a notice that was lost. */
-    private static final long LOOK_NANOS = 2_000_000_000;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     /** Revocations are forgotten when no token can be that old. */
     private static final long REVOKED_MILLIS = Duration.ofDays(400).toMillis();
@@ -106,91 +106,50 @@ public final class AccessStore {
 
     /** The key with which proxies of this namespace sign what they ask of each other; {@code fresh} if they have none yet. */
     public Promise<byte[]> proxyKey(byte[] fresh) {
-        Promise<byte[]> key = loop.promise();
-        Futures.whenDone(
-                written(
-                        record -> {
-                            if (record.getProxyKey().isEmpty()) {
-                                record.setProxyKey(ByteString.copyFrom(fresh));
-                            }
-                        },
-                        Deadline.after(loop.clock(), PATIENCE),
-                        loop.promise()),
-                loop,
-                (record, failure) -> {
-                    if (record != null) {
-                        key.complete(record.getProxyKey().toByteArray());
-                    } else {
-                        key.completeExceptionally(failure);
+        return update(record -> {
+                    if (record.getProxyKey().isEmpty()) {
+                        record.setProxyKey(ByteString.copyFrom(fresh));
                     }
-                });
-        return key;
+                })
+                .thenApply(record -> record.getProxyKey().toByteArray());
     }
 
     /** Tells {@code told} the rules soon after each change, and now and then. The first time is before the answer completes. */
     public Promise<AutoCloseable> follow(Consumer<StreamRules> told) {
-        Promise<AutoCloseable> following = loop.promise();
-        Futures.whenDone(read(), loop, (first, failure) -> {
-            if (first == null) {
-                following.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
-            } else {
-                told.accept(first);
-                following.complete(new Following(told));
-            }
-        });
-        return following;
+        return Async.on(
+                loop,
+                () -> read().thenApply(first -> {
+                    told.accept(first);
+                    return new Subscription(told);
+                }));
     }
 
-    private final class Following implements AutoCloseable {
-        private final Consumer<StreamRules> told;
+    /** Reads the rules at an interval, and whenever the watch reports a change. */
+    private final class Subscription implements AutoCloseable {
+        private final Consumer<StreamRules> listener;
+        private final PeriodicTask polls;
         private final MetaStore.Watch watch;
-        private boolean reading;
-        private boolean unread;
-        private boolean closed;
 
-        Following(Consumer<StreamRules> told) {
-            this.told = told;
-            this.watch = store.watch(path, this::look, loop);
-            lookLater();
+        Subscription(Consumer<StreamRules> listener) {
+            this.listener = listener;
+            this.polls =
+                    new PeriodicTask(loop, "the refresh of the access rules at " + path, POLL_INTERVAL, this::poll);
+            this.watch = store.watch(path, polls::trigger, loop);
+            polls.start(POLL_INTERVAL);
         }
 
-        private void lookLater() {
-            loop.schedule(LOOK_NANOS, () -> {
-                if (!closed) {
-                    look();
-                    lookLater();
+        private Promise<Void> poll() {
+            return read().thenAccept(rules -> {
+                if (!polls.isClosed()) {
+                    listener.accept(rules);
                 }
-            });
-        }
-
-        private void look() {
-            if (reading || closed) {
-                return;
-            }
-            reading = true;
-            Futures.whenDone(read(), loop, (rules, failure) -> {
-                reading = false;
-                if (closed) {
-                    return;
-                }
-                if (rules != null) {
-                    told.accept(rules);
-                } else if (!unread) {
-                    LOG.warn(
-                            "the rules of access at {} cannot be read, those read before still count: {}",
-                            path,
-                            failure == null ? "no answer" : failure.getMessage());
-                }
-                unread = rules == null;
             });
         }
 
         @Override
         public void close() {
-            loop.run(() -> {
-                closed = true;
-                watch.close();
-            });
+            polls.close();
+            loop.run(watch::close);
         }
     }
 
@@ -209,45 +168,36 @@ public final class AccessStore {
     }
 
     private Promise<StreamRules> change(Consumer<AccessRecord.Builder> change) {
-        return written(change, Deadline.after(loop.clock(), PATIENCE), loop.promise())
-                .thenApply(StreamRules::of);
+        return update(change).thenApply(StreamRules::of);
     }
 
     /** Each change may be made twice, since the answer to the first may be lost. */
-    private Promise<AccessRecord> written(
-            Consumer<AccessRecord.Builder> change, Deadline deadline, Promise<AccessRecord> written) {
-        Futures.whenDone(
-                store.ensure(path, loop)
-                        .thenCompose(made -> store.getLinearizable(path, loop))
-                        .thenCompose(node -> {
-                            AccessRecord before = parse(node);
-                            AccessRecord.Builder next = before.toBuilder().setFormat(1);
-                            change.accept(next);
-                            AccessRecord after = next.build();
-                            int version = node == null ? MetaStore.ANY_VERSION : node.version();
-                            return after.equals(before)
-                                    ? loop.completed(after)
-                                    : store.cas(path, after.toByteArray(), version, loop)
-                                            .thenApply(newVersion -> after);
-                        }),
-                loop,
-                (after, failure) -> {
-                    if (after != null) {
-                        written.complete(after);
-                    } else if (failure instanceof MetaException && !deadline.expired(loop.clock())) {
-                        loop.schedule(PAUSE_NANOS, () -> written(change, deadline, written));
-                    } else {
-                        written.completeExceptionally(
-                                failure instanceof StreamException
-                                        ? failure
-                                        : new StreamException.Unavailable(
-                                                Outcome.UNKNOWN,
-                                                "the rules of access could not be changed: %s"
-                                                        .formatted(
-                                                                failure == null ? "no answer" : failure.getMessage()),
-                                                failure));
-                    }
+    private Promise<AccessRecord> update(Consumer<AccessRecord.Builder> change) {
+        return Retry.until(
+                        loop,
+                        Deadline.after(loop.clock(), WRITE_TIMEOUT),
+                        BACKOFF,
+                        MetaException.class::isInstance,
+                        () -> tryUpdate(change))
+                .recover(MetaException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            Outcome.UNKNOWN, "cannot change the access rules: " + failure.getMessage(), failure);
                 });
-        return written;
+    }
+
+    private Promise<AccessRecord> tryUpdate(Consumer<AccessRecord.Builder> change) {
+        return store.ensure(path, loop)
+                .thenCompose(created -> store.getLinearizable(path, loop))
+                .thenCompose(node -> {
+                    AccessRecord before = parse(node);
+                    AccessRecord.Builder next = before.toBuilder().setFormat(1);
+                    change.accept(next);
+                    AccessRecord after = next.build();
+                    int version = node == null ? MetaStore.ANY_VERSION : node.version();
+                    return after.equals(before)
+                            ? loop.completed(after)
+                            : store.cas(path, after.toByteArray(), version, loop)
+                                    .thenApply(newVersion -> after);
+                });
     }
 }

@@ -2,7 +2,6 @@ package io.daybook.namespace.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
@@ -128,18 +127,11 @@ public final class CursorNodes {
 
     /** Returns the smallest offset of the kept cursors of a stream, or {@link Long#MAX_VALUE} if it has none. */
     public Promise<Long> firstUnread(StreamId stream, Loop loop) {
-        Promise<Long> first = loop.promise();
-        Futures.whenDone(list(stream, loop), loop, (cursors, failure) -> {
-            if (cursors == null) {
-                first.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
-            } else {
-                first.complete(cursors.values().stream()
+        return list(stream, loop)
+                .thenApply(cursors -> cursors.values().stream()
                         .filter(CursorRecord::getKept)
                         .mapToLong(CursorRecord::getOffset)
                         .min()
                         .orElse(Long.MAX_VALUE));
-            }
-        });
-        return first;
     }
 }

@@ -1,6 +1,6 @@
 package io.daybook.namespace.metadata;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
@@ -28,6 +28,7 @@ public final class StreamNodes implements StreamMetadataStore {
     /** So many segments stand in a record before the older half of them goes to a page. */
     public static final int SEGMENTS_MAX = 256;
 
+    private static final int NO_VERSION = -1;
     private static final int PAGES_KEPT = 1_024;
 
     private final MetaStore store;
@@ -54,16 +55,12 @@ public final class StreamNodes implements StreamMetadataStore {
 
     @Override
     public Promise<@Nullable Versioned<StreamMetadata>> read(StreamId stream, Loop loop) {
-        Promise<@Nullable Versioned<StreamMetadata>> record = loop.promise();
-        decode(stream, store.get(layout.stream(stream), loop), -1, loop, record);
-        return record;
+        return loop.adopt(decode(stream, store.get(layout.stream(stream), loop), NO_VERSION, loop));
     }
 
     @Override
     public Promise<@Nullable Versioned<StreamMetadata>> readLinearizable(StreamId stream, Loop loop) {
-        Promise<@Nullable Versioned<StreamMetadata>> record = loop.promise();
-        decode(stream, store.getLinearizable(layout.stream(stream), loop), -1, loop, record);
-        return record;
+        return loop.adopt(decode(stream, store.getLinearizable(layout.stream(stream), loop), NO_VERSION, loop));
     }
 
     @Override
@@ -73,22 +70,22 @@ public final class StreamNodes implements StreamMetadataStore {
 
     @Override
     public Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion, Loop loop) {
-        Promise<Versioned<StreamMetadata>> replaced = loop.promise();
+        return replace(next, expectedVersion, List.of(), loop);
+    }
+
+    /** Writes the metadata if it has {@code expectedVersion}, and applies {@code others} in the same transaction. */
+    public Promise<Versioned<StreamMetadata>> replace(
+            StreamMetadata next, int expectedVersion, List<Op> others, Loop loop) {
         Written written;
         try {
             written = StreamMetadataFormat.write(next, segmentsMax);
         } catch (StreamException tooLarge) {
-            replaced.completeExceptionally(tooLarge);
-            return replaced;
+            return loop.failed(tooLarge);
         }
-        Futures.whenDone(store.multi(writing(written, expectedVersion), loop), loop, (done, failure) -> {
-            if (failure == null) {
-                replaced.complete(new Versioned<>(written.metadata(), expectedVersion + 1));
-            } else {
-                replaced.completeExceptionally(failure);
-            }
-        });
-        return replaced;
+        List<Op> all = writing(written, expectedVersion);
+        all.addAll(others);
+        return loop.adopt(
+                store.multi(all, loop).thenApply(done -> new Versioned<>(written.metadata(), expectedVersion + 1)));
     }
 
     /** What {@link #replace} does, as a part of a larger transaction. Throws LimitExceeded. */
@@ -115,66 +112,51 @@ public final class StreamNodes implements StreamMetadataStore {
 
     // ---- reading
 
-    /** @param incomplete version of the record whose pages were not all there a moment ago, or −1 */
-    private void decode(
-            StreamId stream,
-            Promise<@Nullable Node> read,
-            int incomplete,
-            Loop loop,
-            Promise<@Nullable Versioned<StreamMetadata>> record) {
-        Futures.whenDone(read, loop, (node, failure) -> {
-            if (failure != null) {
-                record.completeExceptionally(failure);
-            } else if (node == null) {
-                record.complete(null);
-            } else {
-                try {
-                    Versioned<StreamRecord> stored =
-                            new Versioned<>(StreamMetadataFormat.parse(node.data()), node.version());
-                    decode(stream, stored, new ArrayList<>(), incomplete, loop, record);
-                } catch (StreamException refused) {
-                    record.completeExceptionally(refused);
-                }
+    /**
+     * Decodes the stream's node together with its pages. A page is missing if the metadata has changed since the node was
+     * read, so the node is then read again.
+     *
+     * @param incompleteVersion the version of the node for which a page was missing in the previous attempt
+     */
+    private Promise<@Nullable Versioned<StreamMetadata>> decode(
+            StreamId stream, Promise<@Nullable Node> read, int incompleteVersion, Loop loop) {
+        return read.thenCompose(node -> {
+            if (node == null) {
+                return loop.completed(null);
             }
+            StreamRecord stored = StreamMetadataFormat.parse(node.data());
+            List<Integer> numbers = StreamMetadataFormat.pages(stored);
+            return Async.map(loop, numbers, 1, n -> readPage(layout.page(stream, n), loop))
+                    .thenCompose(found -> {
+                        int missing = found.indexOf(null);
+                        if (missing < 0) {
+                            return loop.completed(
+                                    new Versioned<>(StreamMetadataFormat.decode(stored, found), node.version()));
+                        }
+                        if (node.version() == incompleteVersion) {
+                            throw new StreamException.Corrupt(
+                                    "the metadata of stream %s refers to a page that does not exist: %s"
+                                            .formatted(stream, layout.page(stream, numbers.get(missing))),
+                                    null);
+                        }
+                        return decode(stream, store.getLinearizable(layout.stream(stream), loop), node.version(), loop);
+                    });
         });
     }
 
-    /** Reads the pages that are not in {@code found} yet, one after the other, and then the record. */
-    private void decode(
-            StreamId stream,
-            Versioned<StreamRecord> stored,
-            List<SegmentPage> found,
-            int incomplete,
-            Loop loop,
-            Promise<@Nullable Versioned<StreamMetadata>> record) {
-        List<Integer> numbers = StreamMetadataFormat.pages(stored.value());
-        while (found.size() < numbers.size()) {
-            String path = layout.page(stream, numbers.get(found.size()));
-            SegmentPage known = pages.get(path);
-            if (known != null) {
-                found.add(known);
-                continue;
-            }
-            Futures.whenDone(store.getLinearizable(path, loop), loop, (page, failure) -> {
-                try {
-                    if (failure != null) {
-                        record.completeExceptionally(failure);
-                    } else if (page != null) {
-                        pages.put(path, StreamMetadataFormat.page(page.data()));
-                        decode(stream, stored, found, incomplete, loop, record);
-                    } else if (stored.version() == incomplete) {
-                        record.completeExceptionally(new StreamException.Corrupt(
-                                "the record of stream %s names a page that is gone: %s".formatted(stream, path), null));
-                    } else { // the record has changed since it was read
-                        Promise<@Nullable Node> again = store.getLinearizable(layout.stream(stream), loop);
-                        decode(stream, again, stored.version(), loop, record);
-                    }
-                } catch (StreamException malformed) {
-                    record.completeExceptionally(malformed);
-                }
-            });
-            return;
+    /** Completes with the page, or with null if it does not exist. */
+    private Promise<@Nullable SegmentPage> readPage(String path, Loop loop) {
+        SegmentPage cached = pages.get(path);
+        if (cached != null) {
+            return loop.completed(cached);
         }
-        record.complete(new Versioned<>(StreamMetadataFormat.decode(stored.value(), found), stored.version()));
+        return store.getLinearizable(path, loop).thenApply(node -> {
+            if (node == null) {
+                return null;
+            }
+            SegmentPage page = StreamMetadataFormat.page(node.data());
+            pages.put(path, page);
+            return page;
+        });
     }
 }

@@ -1,9 +1,11 @@
 package io.daybook.namespace.ownership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
@@ -20,10 +22,13 @@ import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.proto.InstanceRecord;
 import java.time.Duration;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This process among those that may own streams: keeps its own node for as long as it lives, also over the end of a session, and looks for the nodes of
@@ -32,7 +37,10 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> {@link Ownership}'s methods and {@link #opened} are safe from any thread; the rest belongs to the loop given.
  */
 public final class Instances implements Ownership {
-    private static final long PAUSE_NANOS = 200_000_000;
+    private static final Logger LOG = LoggerFactory.getLogger(Instances.class);
+    private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(200));
+    private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+    private static final int READ_PARALLELISM = 32;
 
     private final MetaStore store;
     private final NamespaceLayout layout;
@@ -42,8 +50,10 @@ public final class Instances implements Ownership {
     private final String adminAddress;
     private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>(); // open here
 
+    private final AtomicLong holderIds = new AtomicLong();
+
     private MetaStore.@Nullable Watch session;
-    private boolean registering;
+
     private boolean closed;
 
     /** A new instance with a random id. */
@@ -64,18 +74,18 @@ public final class Instances implements Ownership {
 
     /** Makes the node and keeps it; completes once it is there. Fails with Unavailable after {@code patience}. */
     public Promise<Void> register(Duration patience) {
-        Promise<Void> registered = loop.promise();
-        loop.execute(() -> {
-            session = store.watchSession(
-                    state -> {
-                        if (state == Session.RENEWED) { // the old node is gone or about to go
-                            makeNode(Deadline.after(loop.clock(), Duration.ofDays(36_500)), loop.promise());
-                        }
-                    },
-                    loop);
-            makeNode(Deadline.after(loop.clock(), patience), registered);
+        return Async.on(loop, () -> {
+            session = store.watchSession(this::onSession, loop);
+            return createNode(patience);
         });
-        return registered;
+    }
+
+    /** The node of an expired session is gone, or soon will be, so the new session needs its own. */
+    private void onSession(Session state) {
+        if (state == Session.RENEWED) {
+            createNode(NO_TIMEOUT)
+                    .onComplete(created -> {}, failure -> LOG.debug("cannot register this process again", failure));
+        }
     }
 
     @Override
@@ -93,6 +103,11 @@ public final class Instances implements Ownership {
         return address;
     }
 
+    /** Returns a name for the holder of a cursor, which is different for each call in any process. */
+    public String newHolderId() {
+        return "%s (%s/%d)".formatted(address, instanceId, holderIds.incrementAndGet());
+    }
+
     /** Notes a writer that is open in this process. */
     public void opened(StreamWriter writer) {
         writers.put(writer.stream(), writer);
@@ -101,20 +116,12 @@ public final class Instances implements Ownership {
 
     @Override
     public Promise<Boolean> isLive(StreamOwner owner, StreamId stream, Loop caller) {
-        Promise<Boolean> live = caller.promise();
-        if (owner.instanceId().equals(instanceId)) {
-            live.complete(writers.containsKey(stream));
-            return live;
-        }
-        Futures.whenDone(
-                store.getLinearizable(layout.instance(owner.instanceId()), caller), caller, (node, failure) -> {
-                    if (failure == null) {
-                        live.complete(node != null);
-                    } else {
-                        live.completeExceptionally(failure);
-                    }
-                });
-        return live;
+        return Async.on(
+                caller,
+                () -> owner.instanceId().equals(instanceId)
+                        ? caller.completed(writers.containsKey(stream))
+                        : store.getLinearizable(layout.instance(owner.instanceId()), caller)
+                                .thenApply(Objects::nonNull));
     }
 
     @Override
@@ -124,18 +131,19 @@ public final class Instances implements Ownership {
 
     /** The addresses of all that live now, sorted. */
     public CompletableFuture<List<String>> addresses() {
-        return store.children(layout.instances(), loop).thenCompose(ids -> {
-            CompletableFuture<TreeSet<String>> addresses = CompletableFuture.completedFuture(new TreeSet<>());
-            for (String id : ids == null ? List.<String>of() : ids) {
-                addresses = addresses.thenCombine(store.get(layout.instance(id), loop), (found, node) -> {
-                    if (node != null) { // else it has gone meanwhile
-                        found.add(addressIn(node));
-                    }
-                    return found;
-                });
-            }
-            return addresses.thenApply(List::copyOf);
-        });
+        return store.children(layout.instances(), loop)
+                .thenCompose(ids -> Async.map(
+                        loop,
+                        ids == null ? List.<String>of() : ids,
+                        READ_PARALLELISM,
+                        id -> store.get(layout.instance(id), loop)))
+                // A node is null if its process has ended since the listing.
+                .thenApply(nodes -> nodes.stream()
+                        .filter(Objects::nonNull)
+                        .map(Instances::addressIn)
+                        .distinct()
+                        .sorted()
+                        .toList());
     }
 
     private static String addressIn(MetaStore.Node node) {
@@ -148,26 +156,39 @@ public final class Instances implements Ownership {
 
     /** Takes the node away; completes when it is gone, or cannot be removed and will go with the session. */
     public Promise<Void> close() {
-        Promise<Void> gone = loop.promise();
-        loop.execute(() -> {
+        return Async.on(loop, () -> {
             closed = true;
             if (session != null) {
                 session.close();
             }
-            Futures.whenDone(
-                    store.delete(layout.instance(instanceId), MetaStore.ANY_VERSION, loop),
-                    loop,
-                    (done, failure) -> gone.complete(null));
+            return store.delete(layout.instance(instanceId), MetaStore.ANY_VERSION, loop)
+                    .recover(MetaException.class, expiresWithSession -> null);
         });
-        return gone;
     }
 
-    private void makeNode(Deadline deadline, Promise<Void> made) {
-        if (closed || registering) {
-            made.complete(null);
-            return;
+    private Promise<Void> createNode(Duration timeout) {
+        return Retry.until(
+                        loop,
+                        Deadline.after(loop.clock(), timeout),
+                        BACKOFF,
+                        Instances::isRetryable,
+                        this::tryCreateNode)
+                .recover(MetaException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            Outcome.NOT_APPLIED,
+                            "this process could not register at %s: %s".formatted(layout.root(), failure.getMessage()),
+                            failure);
+                });
+    }
+
+    private static boolean isRetryable(Throwable failure) {
+        return failure instanceof MetaException meta && meta.kind() != MetaException.Kind.REFUSED;
+    }
+
+    private Promise<Void> tryCreateNode() {
+        if (closed) {
+            return loop.completed(null);
         }
-        registering = true;
         byte[] data = InstanceRecord.newBuilder()
                 .setAddress(address)
                 .setNodeId(address)
@@ -175,52 +196,26 @@ public final class Instances implements Ownership {
                 .setStartedMs(loop.clock().millis())
                 .build()
                 .toByteArray();
-        Futures.whenDone(store.ensure(layout.instances(), loop), loop, (ready, unready) -> {
-            if (unready != null) {
-                registering = false;
-                again(unready, deadline, made);
-                return;
-            }
-            Promise<String> create = store.create(layout.instance(instanceId), data, Mode.EPHEMERAL, loop);
-            Futures.whenDone(create, loop, (path, failure) -> {
-                registering = false;
-                if (failure == null) {
-                    made.complete(null);
-                } else if (failure instanceof MetaException meta && meta.kind() == MetaException.Kind.NODE_EXISTS) {
-                    keepOrReplace(deadline, made);
-                } else {
-                    again(failure, deadline, made);
-                }
-            });
-        });
+        return store.ensure(layout.instances(), loop)
+                .thenCompose(ready -> store.create(layout.instance(instanceId), data, Mode.EPHEMERAL, loop))
+                .thenRun(() -> {})
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == MetaException.Kind.NODE_EXISTS
+                                ? keepOrReplace()
+                                : loop.failed(failure));
     }
 
-    /** Our node is there: of this session it stays, of an earlier one it will vanish and must be made anew. */
-    private void keepOrReplace(Deadline deadline, Promise<Void> made) {
+    /** Keeps an existing node of the current session. Replaces one of an earlier session, which is about to expire. */
+    private Promise<Void> keepOrReplace() {
         String path = layout.instance(instanceId);
-        Futures.whenDone(store.getLinearizable(path, loop), loop, (node, failure) -> {
-            if (node != null && node.ephemeralOwner() == store.sessionId()) {
-                made.complete(null);
-            } else if (node != null) {
-                Futures.whenDone(
-                        store.delete(path, node.version(), loop), loop, (gone, kept) -> makeNode(deadline, made));
-            } else if (failure != null) {
-                again(failure, deadline, made);
-            } else {
-                makeNode(deadline, made);
+        return store.getLinearizable(path, loop).thenCompose(node -> {
+            if (node == null) {
+                return tryCreateNode();
             }
+            return node.ephemeralOwner() == store.sessionId()
+                    ? loop.completed(null)
+                    : store.delete(path, node.version(), loop).thenCompose(deleted -> tryCreateNode());
         });
-    }
-
-    private void again(Throwable failure, Deadline deadline, Promise<Void> made) {
-        boolean refused = failure instanceof MetaException meta && meta.kind() == MetaException.Kind.REFUSED;
-        if (refused || deadline.expired(loop.clock())) {
-            made.completeExceptionally(new StreamException.Unavailable(
-                    Outcome.NOT_APPLIED,
-                    "this process could not register at %s: %s".formatted(layout.root(), failure.getMessage()),
-                    failure));
-        } else {
-            loop.schedule(PAUSE_NANOS, () -> makeNode(deadline, made));
-        }
     }
 }
