@@ -118,8 +118,35 @@ public abstract sealed class StreamException extends DaybookException {
     public static final class NotFound extends StreamException {
         private static final long serialVersionUID = 1;
 
+        private final boolean cursor;
+
         public NotFound(String message) {
+            this(message, false);
+        }
+
+        private NotFound(String message, boolean cursor) {
             super(Code.NOT_FOUND, Advice.GIVE_UP, Outcome.NOT_APPLIED, message, null);
+            this.cursor = cursor;
+        }
+
+        /**
+         * Creates the failure for a cursor that does not exist.
+         *
+         * @hidden
+         */
+        @Internal
+        public static NotFound ofCursor(String message) {
+            return new NotFound(message, true);
+        }
+
+        /**
+         * Returns whether the missing object is a cursor. This detail is not transmitted by a proxy.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean isCursor() {
+            return cursor;
         }
     }
 
@@ -167,8 +194,35 @@ public abstract sealed class StreamException extends DaybookException {
     public static final class Invalid extends StreamException {
         private static final long serialVersionUID = 1;
 
+        private final boolean cursorRewind;
+
         public Invalid(String message) {
+            this(message, false);
+        }
+
+        private Invalid(String message, boolean cursorRewind) {
             super(Code.INVALID, Advice.GIVE_UP, Outcome.NOT_APPLIED, message, null);
+            this.cursorRewind = cursorRewind;
+        }
+
+        /**
+         * Creates the failure for a commit that would move a cursor backwards.
+         *
+         * @hidden
+         */
+        @Internal
+        public static Invalid ofCursorRewind(String message) {
+            return new Invalid(message, true);
+        }
+
+        /**
+         * Returns whether a commit would have moved a cursor backwards. This detail is not transmitted by a proxy.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean isCursorRewind() {
+            return cursorRewind;
         }
     }
 

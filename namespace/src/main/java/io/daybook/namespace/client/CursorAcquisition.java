@@ -1,8 +1,10 @@
 package io.daybook.namespace.client;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
@@ -26,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CursorAcquisition {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final long POLL_NANOS = 500_000_000;
-    private static final long RETRY_BACKOFF_NANOS = 100_000_000;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
     private final CursorNodes nodes;
     private final StreamId stream;
@@ -39,8 +41,9 @@ final class CursorAcquisition {
     private final Loop loop;
     private final Promise<StreamCursor> result;
 
-    private Deadline deadline;
+    /** The value of the last write, which may have been applied even if it failed. */
     private @Nullable CursorRecord attempted;
+
     private CursorNodes.@Nullable Version seenVersion;
     private long seenNanos;
 
@@ -68,7 +71,6 @@ final class CursorAcquisition {
         this.startOffset = startOffset;
         this.loop = loop;
         this.result = loop.promise();
-        this.deadline = Deadline.after(loop.clock(), TIMEOUT);
     }
 
     /** Starts the acquisition. Cancelling the returned promise stops it. */
@@ -77,39 +79,54 @@ final class CursorAcquisition {
         return result;
     }
 
+    /** Makes one attempt, retrying while the metadata store fails, and schedules the next if the cursor is held. */
     private void poll() {
-        // A write with an unknown outcome is read back even after a cancellation, so that the cursor is released.
-        if (result.isDone() && attempted == null) {
-            return;
-        }
-        Futures.whenDone(nodes.read(stream, name, loop), loop, (found, failure) -> {
-            if (found != null && attempted != null && attempted.equals(found.value())) {
-                hold(found.value(), found.version());
-            } else if (result.isDone()) {
-                attempted = null;
-            } else if (failure != null) {
-                retry(failure);
-            } else if (resumedEpoch.isPresent()) {
-                resume(found);
-            } else if (found == null) {
-                loop.adopt(startOffset.get()).onComplete(this::create, result::completeExceptionally);
-            } else if (found.value().getHolder().isEmpty() || options.takeOver() || leaseExpired(found)) {
-                claim(found);
-            } else {
-                deadline = Deadline.after(loop.clock(), TIMEOUT);
-                loop.schedule(POLL_NANOS, this::poll);
-            }
-        });
+        Retry.until(
+                        loop,
+                        Deadline.after(loop.clock(), TIMEOUT),
+                        BACKOFF,
+                        MetaException.class::isInstance,
+                        this::attempt)
+                .recover(MetaException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            Outcome.UNKNOWN,
+                            "cannot acquire cursor '%s': %s".formatted(name, failure.getMessage()),
+                            failure);
+                })
+                .onComplete(done -> pollLater(), result::completeExceptionally);
     }
 
-    private void resume(CursorNodes.@Nullable Stored found) {
-        if (found == null) {
-            result.completeExceptionally(HeldCursor.deleted(name));
-        } else if (found.value().getLeaseEpoch() != resumedEpoch.getAsLong()) {
-            result.completeExceptionally(HeldCursor.fenced(name, found.value()));
-        } else {
-            claim(found);
+    private void pollLater() {
+        if (!result.isDone()) {
+            loop.schedule(POLL_INTERVAL.toNanos(), this::poll);
         }
+    }
+
+    /** Reads the cursor and claims it if possible. Leaves {@link #result} incomplete if another consumer holds it. */
+    private Promise<Void> attempt() {
+        // A write with an unknown outcome is read back even after a cancellation, so that the cursor is released.
+        if (result.isDone() && attempted == null) {
+            return loop.completed(null);
+        }
+        return nodes.read(stream, name, loop).thenCompose(found -> {
+            if (found != null && attempted != null && attempted.equals(found.value())) {
+                hold(found.value(), found.version());
+            }
+            if (result.isDone()) {
+                return loop.completed(null);
+            }
+            if (found == null) {
+                return resumedEpoch.isPresent()
+                        ? loop.failed(HeldCursor.deleted(name))
+                        : create().thenCompose(created -> attempt());
+            }
+            if (resumedEpoch.isPresent()) {
+                boolean sameEpoch = found.value().getLeaseEpoch() == resumedEpoch.getAsLong();
+                return sameEpoch ? claim(found) : loop.failed(HeldCursor.fenced(name, found.value()));
+            }
+            boolean free = found.value().getHolder().isEmpty() || options.takeOver() || leaseExpired(found);
+            return free ? claim(found) : loop.completed(null);
+        });
     }
 
     private boolean leaseExpired(CursorNodes.Stored found) {
@@ -121,18 +138,20 @@ final class CursorAcquisition {
         return now - seenNanos >= Duration.ofMillis(found.value().getLeaseMs()).toNanos();
     }
 
-    private void create(long offset) {
-        CursorRecord first = CursorRecord.newBuilder()
-                .setOffset(offset)
-                // Higher than the epoch of a deleted cursor of this name, whose holder may not have noticed yet.
-                .setLeaseEpoch(loop.clock().millis())
-                .setUpdatedMs(loop.clock().millis())
-                .build();
-        // The cursor is created without a holder, so it does not matter which process wins a race to create it.
-        Futures.whenDone(nodes.create(stream, name, first, loop), loop, (created, failure) -> retry(failure));
+    /** Creates the cursor without a holder, so it does not matter which process wins a race to create it. */
+    private Promise<Void> create() {
+        return loop.<Long>adopt(startOffset.get()).thenCompose(offset -> {
+            CursorRecord first = CursorRecord.newBuilder()
+                    .setOffset(offset)
+                    // Higher than the epoch of a deleted cursor of this name, whose holder may not have noticed yet.
+                    .setLeaseEpoch(loop.clock().millis())
+                    .setUpdatedMs(loop.clock().millis())
+                    .build();
+            return nodes.create(stream, name, first, loop);
+        });
     }
 
-    private void claim(CursorNodes.Stored found) {
+    private Promise<Void> claim(CursorNodes.Stored found) {
         CursorRecord next = found.value().toBuilder()
                 .setLeaseEpoch(resumedEpoch.orElse(found.value().getLeaseEpoch() + 1))
                 .setHolder(holder)
@@ -144,27 +163,13 @@ final class CursorAcquisition {
         Promise<CursorNodes.Version> written = found.value().getHolder().isEmpty()
                 ? nodes.replace(stream, name, next, found.version(), loop)
                 : nodes.takeOver(stream, name, next, found.version(), loop);
-        written.onComplete(version -> hold(next, version), this::retry);
+        return written.thenAccept(version -> hold(next, version));
     }
 
     private void hold(CursorRecord record, CursorNodes.Version version) {
         HeldCursor cursor = HeldCursor.start(nodes, stream, name, record, version, loop);
         if (!result.complete(cursor)) {
             cursor.close();
-        }
-    }
-
-    private void retry(@Nullable Throwable failure) {
-        if (failure instanceof StreamException) {
-            result.completeExceptionally(failure);
-        } else if (deadline.expired(loop.clock())) {
-            result.completeExceptionally(new StreamException.Unavailable(
-                    Outcome.UNKNOWN,
-                    "cannot acquire cursor '%s': %s"
-                            .formatted(name, failure == null ? "timed out" : failure.getMessage()),
-                    failure));
-        } else {
-            loop.schedule(failure == null ? 0 : RETRY_BACKOFF_NANOS, this::poll);
         }
     }
 }

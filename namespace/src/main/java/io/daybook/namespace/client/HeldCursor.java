@@ -176,7 +176,7 @@ final class HeldCursor implements StreamCursor {
             result.completeExceptionally(new StreamException.Invalid(
                     "cannot move cursor '%s' to negative offset %d".formatted(name, offset)));
         } else if (offset < requestedOffset && !mayGoBack) {
-            result.completeExceptionally(new StreamException.Invalid(
+            result.completeExceptionally(StreamException.Invalid.ofCursorRewind(
                     "cannot commit offset %d: cursor '%s' is at offset %d; reset it to go back"
                             .formatted(offset, name, requestedOffset)));
         } else {

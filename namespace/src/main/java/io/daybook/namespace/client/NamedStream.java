@@ -1,5 +1,19 @@
 package io.daybook.namespace.client;
 
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.StreamName;
+import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
@@ -7,40 +21,66 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.proto.CursorRecord;
+import io.daybook.stream.reader.StreamReaders;
+import io.daybook.stream.reader.TailQuery.Tail;
+import io.daybook.stream.writer.SegmentLedgers;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * A stream that was found by name and is addressed by id.
+ * A handle of one stream, which implements all operations on that stream. The stream was found by name, but operations
+ * address it by id, so they never affect a later stream with the same name.
  *
- * @param nameVersion see {@link Namespace#stream}
+ * <p>Thread safety: the methods of {@link LogStream} may be called from any thread, and run on the namespace's loop.
+ *
+ * @param nameVersion the version that the name must have for a change to be applied; see {@link Namespace#stream}
  */
-record NamedStream(StoredNamespace namespace, String name, StreamId id, OptionalLong nameVersion) implements LogStream {
-
-    NamedStream(StoredNamespace namespace, String name, StreamId id) {
-        this(namespace, name, id, OptionalLong.empty());
-    }
+record NamedStream(
+        NamespaceComponents components,
+        NamespaceLifecycle lifecycle,
+        String name,
+        StreamId id,
+        OptionalLong nameVersion)
+        implements LogStream {
+    private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Backoff FENCE_BACKOFF = Backoff.fixed(Duration.ofMillis(200));
+    private static final Duration CLOCK_TIMEOUT = Duration.ofSeconds(30);
+    private static final Backoff CLOCK_BACKOFF = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
 
     @Override
     public CompletableFuture<StreamInfo> describe() {
-        return namespace.describe(id);
+        return lifecycle.call(() -> components.readers().describe(id).thenApply(NamedStream::info));
     }
 
     @Override
     public CompletableFuture<Long> tail() {
-        return namespace.tail(id);
+        return lifecycle.call(() -> components.readers().tail(id).thenApply(Tail::offset));
     }
 
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options) {
-        return namespace.openWriter(id, options);
+        Objects.requireNonNull(options, "options must not be null; use WriterOptions.DEFAULT");
+        return lifecycle.call(result -> newWriter(options), StreamWriter::close);
     }
 
     @Override
@@ -50,66 +90,237 @@ record NamedStream(StoredNamespace namespace, String name, StreamId id, Optional
 
     @Override
     public CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
-        return namespace.openReader(id, start, options);
+        Objects.requireNonNull(start, "start must not be null; use a position such as StartPosition.head()");
+        Objects.requireNonNull(options, "options must not be null; use ReaderOptions.DEFAULT");
+        return lifecycle.call(result -> newReader(start, options), StreamReader::close);
     }
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
-        return namespace.openCursor(id, cursor, options, OptionalLong.empty());
+        Objects.requireNonNull(options, "options must not be null; use CursorOptions.DEFAULT");
+        return lifecycle.call(
+                result -> acquireCursor(cursor, options, OptionalLong.empty(), result), StreamCursor::close);
     }
 
     @Override
     public CompletableFuture<StreamCursor> resumeCursor(String cursor, CursorOptions options, long leaseEpoch) {
-        return namespace.openCursor(id, cursor, options, OptionalLong.of(leaseEpoch));
+        Objects.requireNonNull(options, "options must not be null; use CursorOptions.DEFAULT");
+        return lifecycle.call(
+                result -> acquireCursor(cursor, options, OptionalLong.of(leaseEpoch), result), StreamCursor::close);
     }
 
     @Override
     public CompletableFuture<List<CursorInfo>> cursors() {
-        return namespace.cursors(id);
+        return lifecycle.call(() -> directory()
+                .metadata(id)
+                .thenCompose(exists -> components.cursors().list(id, loop()))
+                .thenApply(all -> all.entrySet().stream()
+                        .map(each -> info(each.getKey(), each.getValue()))
+                        .toList()));
     }
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String cursor) {
-        return namespace.deleteCursor(this, cursor);
+        return lifecycle.call(() -> directory().deleteCursor(streamName(), id, new StreamName(cursor), nameVersion));
     }
 
     @Override
     public CompletableFuture<StreamInfo> delete() {
-        return namespace.delete(this);
+        return lifecycle.call(() -> directory().delete(streamName(), id).thenCompose(this::fenceAll));
     }
 
     @Override
     public CompletableFuture<Void> rename(String next) {
-        return namespace.rename(this, next);
+        return lifecycle.call(() -> directory().rename(streamName(), id, new StreamName(next), nameVersion));
     }
 
     @Override
     public CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
-        return namespace.configure(this, change);
+        Objects.requireNonNull(change, "change must not be null");
+        return changeAndDescribe(() -> directory().configure(streamName(), id, change, nameVersion));
     }
 
     @Override
     public CompletableFuture<StreamInfo> truncate(StartPosition before) {
-        return namespace.truncate(id, before);
+        Objects.requireNonNull(before, "before must not be null; use a position such as StartPosition.tail()");
+        return changeAndDescribe(() -> checkClock()
+                .thenCompose(ready -> before.kind() == StartPosition.Kind.TIME
+                        ? truncationOffset(
+                                before.value(),
+                                OptionalLong.of(components.clock().localMillis()))
+                        // The second lookup rejects an offset beyond the tail, which a cursor can have.
+                        : offsetOf(before).thenCompose(offset -> offsetOf(StartPosition.offset(offset))))
+                .thenCompose(offset -> components.deletion().truncate(id, offset)));
     }
 
     @Override
     public CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
-        return namespace.truncationOffset(id, beforeMillis, callerMillis);
+        ClusterClock clock = components.clock();
+        long calledNanos = clock.nanos();
+        return lifecycle.call(() -> checkClock().thenCompose(ready -> {
+            long calledMillis = clock.millis() - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - calledNanos);
+            long aheadMillis = callerMillis.orElse(calledMillis) - calledMillis;
+            return offsetOf(StartPosition.time(Instant.ofEpochMilli(beforeMillis)))
+                    .thenCompose(offset -> components.deletion().checkTime(id, beforeMillis, offset, aheadMillis));
+        }));
     }
 
     @Override
     public CompletableFuture<StreamInfo> seal(WriterOptions options) {
-        return namespace.seal(id, options);
+        Objects.requireNonNull(options, "options must not be null; use WriterOptions.DEFAULT");
+        return changeAndDescribe(() -> newWriter(options).thenCompose(StreamWriter::seal));
     }
 
     @Override
     public CompletableFuture<StreamInfo> forceClose(long sequence) {
-        return namespace.forceClose(id, sequence);
+        return changeAndDescribe(
+                () -> checkClock().thenCompose(ready -> components.deletion().forceClose(id, sequence)));
     }
 
     @Override
     public String toString() {
         return "stream '" + name + "' (" + id + ")";
+    }
+
+    /** Opens a writer. Must be called on the loop. */
+    CompletableFuture<StreamWriter> newWriter(WriterOptions options) {
+        return checkClock()
+                .thenCompose(ready -> components.writers().open(id, options))
+                .thenApply(lifecycle::trackWriter);
+    }
+
+    /** Opens a reader. Must be called on the loop. */
+    CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
+        StreamReaders readers = components.readers();
+        CompletableFuture<StreamReader> opened = start.kind() == StartPosition.Kind.CURSOR
+                ? offsetOf(start).thenCompose(offset -> readers.open(id, StartPosition.offset(offset), options))
+                : readers.open(id, start, options);
+        return opened.thenApply(lifecycle::trackReader);
+    }
+
+    /**
+     * Acquires a cursor. Must be called on the loop.
+     *
+     * @param resumedEpoch if present, the lease epoch that the cursor must still have
+     * @param call the application's future; the acquisition stops if that future is cancelled or times out
+     */
+    CompletableFuture<StreamCursor> acquireCursor(
+            String cursor, CursorOptions options, OptionalLong resumedEpoch, CompletableFuture<?> call) {
+        StreamName cursorName = new StreamName(cursor);
+        String holder = components.instances().newHolderId();
+        return directory().metadata(id).thenCompose(metadata -> {
+            Supplier<CompletableFuture<Long>> start = () -> options.start().kind() == StartPosition.Kind.HEAD
+                    ? loop().completed(metadata.head())
+                    : offsetOf(options.start());
+            Promise<StreamCursor> acquired = new CursorAcquisition(
+                            components.cursors(), id, cursorName, options, holder, resumedEpoch, start, loop())
+                    .start();
+            call.whenComplete((value, failure) -> acquired.cancel(false));
+            return acquired.thenApply(lifecycle::trackCursor);
+        });
+    }
+
+    private CompletableFuture<StreamInfo> changeAndDescribe(Supplier<CompletableFuture<Void>> change) {
+        return lifecycle.call(() -> change.get().thenCompose(changed -> describe()));
+    }
+
+    /** Resolves a position to the offset that it currently refers to. */
+    private CompletableFuture<Long> offsetOf(StartPosition position) {
+        String cursor = position.cursor();
+        if (position.kind() != StartPosition.Kind.CURSOR || cursor == null) {
+            return components.readers().resolve(id, position);
+        }
+        return components.cursors().read(id, new StreamName(cursor), loop()).thenApply(found -> {
+            if (found == null) {
+                throw StreamException.NotFound.ofCursor(
+                        "the stream has no cursor '%s'; a cursor is created when a consumer first opens it"
+                                .formatted(cursor));
+            }
+            return found.value().getOffset();
+        });
+    }
+
+    /** Completes once the clock has been checked. A process that only reads never starts the checks. */
+    private Promise<Void> checkClock() {
+        ClusterClock clock = components.clock();
+        return Retry.until(
+                        loop(),
+                        Deadline.after(clock, CLOCK_TIMEOUT),
+                        CLOCK_BACKOFF,
+                        MetaException.class::isInstance,
+                        clock::ready)
+                .recover(MetaException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            Outcome.NOT_APPLIED,
+                            "cannot read the clock of the metadata store: " + failure.getMessage(),
+                            failure);
+                })
+                .recover(RejectedExecutionException.class, stopped -> {
+                    throw NamespaceLifecycle.closedFailure(Outcome.NOT_APPLIED);
+                });
+    }
+
+    /** Fences the open ledgers of a deleted stream, so that the bookies reject further appends by its last owner. */
+    private Promise<StreamInfo> fenceAll(StreamMetadata deleted) {
+        Deadline deadline = Deadline.after(loop().clock(), FENCE_TIMEOUT);
+        return Async.forEach(loop(), deleted.unended(), 1, segment -> fence(segment, deadline))
+                .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded())));
+    }
+
+    private Promise<Void> fence(SegmentInfo segment, Deadline deadline) {
+        OpenOptions options = OpenOptions.DEFAULT.withLoop(loop());
+        Supplier<Promise<Void>> attempt =
+                () -> loop().<LedgerReader>adopt(SegmentLedgers.takeOver(components.ledgers(), id, segment, options))
+                        .thenAccept(LedgerReader::close)
+                        .recover(LedgerException.NoSuchLedger.class, alreadyDeleted -> null);
+        return Retry.until(loop(), deadline, FENCE_BACKOFF, failure -> true, attempt)
+                .recover(Exception.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            Outcome.UNKNOWN,
+                            "stream %s is deleted, but ledger %s could not be fenced: %s"
+                                    .formatted(name, segment.ledger(), failure.getMessage()),
+                            failure);
+                });
+    }
+
+    private static CursorInfo info(String name, CursorRecord cursor) {
+        return new CursorInfo(name, cursor.getOffset(), cursor.getHolder(), cursor.getKept(), cursor.getUpdatedMs());
+    }
+
+    private static StreamInfo info(Tail tail) {
+        StreamMetadata metadata = tail.record();
+        List<StreamInfo.Segment> segments = new ArrayList<>();
+        for (SegmentInfo segment : metadata.segments()) {
+            segments.add(new StreamInfo.Segment(
+                    segment.seq(),
+                    segment.ledger().value(),
+                    segment.state().name(),
+                    segment.startOffset(),
+                    segment.endOffset(),
+                    segment.bytes()));
+        }
+        return new StreamInfo(
+                metadata.name(),
+                metadata.id(),
+                metadata.config(),
+                metadata.createdMillis(),
+                metadata.epoch(),
+                metadata.owner(),
+                metadata.state() == LifeState.SEALED,
+                metadata.head(),
+                tail.offset(),
+                segments);
+    }
+
+    private StreamName streamName() {
+        return new StreamName(name);
+    }
+
+    private StreamDirectory directory() {
+        return components.directory();
+    }
+
+    private Loop loop() {
+        return components.loop();
     }
 }

@@ -3,7 +3,6 @@ package io.daybook.namespace.client;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.exec.Closing;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
@@ -43,7 +42,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Opens namespaces. */
 public final class Namespaces {
@@ -90,23 +88,23 @@ public final class Namespaces {
         Promise<Namespace> connected = loop.promise();
         // what is open so far, in the order of closing; on the loop only
         List<Runnable> parts = new ArrayList<>();
-        Futures.whenDone(
-                opened.thenCompose(cluster -> {
+        opened.thenCompose(cluster -> {
                     parts.add(cluster::close);
                     return cluster.openLedgers().thenCompose(ledgers -> {
                         parts.add(0, ledgers::close);
                         return open(config, cluster, ledgers, parts);
                     });
-                }),
-                loop,
-                (namespace, failure) -> {
-                    if (namespace == null) {
-                        connected.completeExceptionally(unreachable(place, failure));
-                        new Closing("a namespace that did not open", parts).close();
-                    } else if (!connected.complete(namespace)) {
-                        namespace.close(); // the caller gave up waiting
-                    }
-                });
+                })
+                .onComplete(
+                        namespace -> {
+                            if (!connected.complete(namespace)) {
+                                namespace.close(); // the caller gave up waiting
+                            }
+                        },
+                        failure -> {
+                            connected.completeExceptionally(unreachable(place, failure));
+                            new Closing("a namespace that did not open", parts).close();
+                        });
         return connected;
     }
 
@@ -115,13 +113,12 @@ public final class Namespaces {
                 "process " + ProcessHandle.current().pid());
     }
 
-    private static StreamException unreachable(MetadataUri cluster, @Nullable Throwable failure) {
+    private static StreamException unreachable(MetadataUri cluster, Throwable failure) {
         return failure instanceof StreamException known
                 ? known
                 : new StreamException.Unavailable(
                         Outcome.NOT_APPLIED,
-                        "the cluster at %s cannot be used: %s"
-                                .formatted(cluster, failure == null ? "no answer came" : failure.getMessage()),
+                        "the cluster at %s cannot be used: %s".formatted(cluster, failure.getMessage()),
                         failure);
     }
 
@@ -261,7 +258,7 @@ public final class Namespaces {
         StreamWriters writers =
                 new StreamWriters(records, ledgers, instances, config.writer(), loops, entropy, checked, allocator);
         StreamReaders readers = new StreamReaders(records, ledgers, config.reader(), loops, writers::committedTail);
-        StoredNamespace namespace = new StoredNamespace(
+        NamespaceComponents components = new NamespaceComponents(
                 instances,
                 directory,
                 new NameListing(store, layout, loop),
@@ -272,8 +269,8 @@ public final class Namespaces {
                 writers,
                 readers,
                 ledgers,
-                loop,
-                closeAfter);
+                loop);
+        StoredNamespace namespace = new StoredNamespace(components, closeAfter);
         return instances.register(config.openTimeout()).thenApply(registered -> namespace);
     }
 }

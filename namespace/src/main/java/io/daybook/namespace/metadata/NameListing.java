@@ -45,11 +45,6 @@ public final class NameListing {
         this.loop = loop;
     }
 
-    /** Names that start with {@code prefix}, sorted. Fails with Unavailable. */
-    public Promise<List<String>> list(String prefix) {
-        return page(prefix, "", Integer.MAX_VALUE);
-    }
-
     /** Lists the first {@code most} names that start with {@code prefix} and sort after {@code after}. */
     public Promise<List<String>> page(String prefix, String after, int most) {
         return read(after.isEmpty() ? EMPTY : cached).thenApply(snapshot -> {

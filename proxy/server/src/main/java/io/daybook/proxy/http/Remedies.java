@@ -17,7 +17,7 @@ final class Remedies {
     static <T> CompletableFuture<T> forCommit(CompletableFuture<T> commit) {
         return restate(commit, failure -> {
             String message = String.valueOf(failure.getMessage());
-            if (failure instanceof StreamException.Invalid && message.endsWith("reset it to go back")) {
+            if (failure instanceof StreamException.Invalid invalid && invalid.isCursorRewind()) {
                 return new StreamException.Invalid(withRemedy(message, "send \"rewind\":true to move it back"));
             }
             if (failure instanceof StreamException.CursorFenced) {
@@ -31,8 +31,7 @@ final class Remedies {
     /** For a request that needs {@code cursor} to exist. */
     static <T> CompletableFuture<T> forCursor(CompletableFuture<T> request, String stream, String cursor) {
         return restate(request, failure -> {
-            if (failure instanceof StreamException.NotFound
-                    && String.valueOf(failure.getMessage()).contains("has no cursor")) {
+            if (failure instanceof StreamException.NotFound missing && missing.isCursor()) {
                 String path =
                         "/v1/streams/" + PercentEncoding.encode(stream) + "/cursors/" + PercentEncoding.encode(cursor);
                 return new StreamException.NotFound(

@@ -212,7 +212,7 @@ public final class CursorOperations {
                 .thenCombine(
                         stream.tail(),
                         (found, tail) -> status(
-                                found.orElseThrow(() -> new StreamException.NotFound(
+                                found.orElseThrow(() -> StreamException.NotFound.ofCursor(
                                         "stream %s has no cursor '%s'; commit an offset to create it"
                                                 .formatted(stream.name(), cursor))),
                                 tail));

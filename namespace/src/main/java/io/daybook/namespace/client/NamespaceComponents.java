@@ -1,0 +1,38 @@
+package io.daybook.namespace.client;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.namespace.metadata.CursorNodes;
+import io.daybook.namespace.metadata.NameListing;
+import io.daybook.namespace.metadata.StreamDirectory;
+import io.daybook.namespace.ownership.Instances;
+import io.daybook.namespace.retention.RecordDeletion;
+import io.daybook.stream.reader.StreamReaders;
+import io.daybook.stream.writer.StreamWriters;
+
+/**
+ * The components that a namespace shares with its {@link NamedStream} handles.
+ *
+ * @param instances registers this process, and finds the others
+ * @param directory creates, finds, changes and deletes streams
+ * @param names lists stream names
+ * @param cursors stores cursors
+ * @param deletion executes truncate and force-close
+ * @param clock the local clock, checked against the clock of the metadata store
+ * @param writers opens writers
+ * @param readers opens readers, and resolves positions
+ * @param ledgers the client for the ledgers of the streams
+ * @param loop the loop on which the calls of the namespace run
+ */
+record NamespaceComponents(
+        Instances instances,
+        StreamDirectory directory,
+        NameListing names,
+        CursorNodes cursors,
+        RecordDeletion deletion,
+        ClusterClock clock,
+        StreamWriters writers,
+        StreamReaders readers,
+        LedgerClient ledgers,
+        Loop loop) {}
