@@ -163,14 +163,17 @@ final class ProxyStory {
             }
             case 6 ->
                 with(proxy, ending -> {
-                    ending.drain();
-                    sim.later(random.magnitude(1_000_000, 5_000_000_000L), () -> with(proxy, OwnedStreams::resume));
+                    ending.transfers().drain();
+                    sim.later(
+                            random.magnitude(1_000_000, 5_000_000_000L),
+                            () -> with(proxy, drained -> drained.transfers().resume()));
                 });
-            case 7 -> with(proxy, taking -> taking.fetch("s"));
+            case 7 -> with(proxy, taking -> taking.transfers().fetch("s"));
             case 8 ->
                 with(
                         proxy,
-                        ending -> ending.drain()
+                        ending -> ending.transfers()
+                                .drain()
                                 .thenRun(
                                         () -> { // as a proxy that is told to end
                                             if (proxies.remove(proxy, ending)) {
@@ -350,7 +353,7 @@ final class ProxyStory {
         if (sending != null) {
             sending.end();
         }
-        proxies.values().forEach(OwnedStreams::resume);
+        proxies.values().forEach(proxy -> proxy.transfers().resume());
         for (String proxy : PROXIES) {
             if (!proxies.containsKey(proxy)) {
                 start(proxy);

@@ -45,12 +45,12 @@ public final class SimProxyLinks implements OtherProxies {
 
     @Override
     public CompletableFuture<Void> take(String address, String stream, boolean handed) {
-        return call(address, proxy -> proxy.take(stream, handed));
+        return call(address, proxy -> proxy.transfers().take(stream, handed));
     }
 
     @Override
     public CompletableFuture<Void> give(String address, String stream, String to) {
-        return call(address, proxy -> proxy.give(stream, to));
+        return call(address, proxy -> proxy.transfers().give(stream, to));
     }
 
     @Override

@@ -1,7 +1,8 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
 import io.daybook.proxy.wire.ProxyState;
 import java.time.Duration;
 import java.util.Comparator;
@@ -19,12 +20,16 @@ final class Balancer {
     private static final double MUCH = 1.25; // times the mean
     private static final long WORTH_IT = 1 << 20; // bytes a second
 
-    private final OwnedStreams owned;
-    private final Loop loop;
+    private final OwnershipTable table;
+    private final Placement placement;
+    private final StreamTransfers transfers;
+    private final PeriodicTask rounds;
 
-    Balancer(OwnedStreams owned, Loop loop) {
-        this.owned = owned;
-        this.loop = loop;
+    Balancer(OwnershipTable table, Placement placement, StreamTransfers transfers, Loop loop) {
+        this.table = table;
+        this.placement = placement;
+        this.transfers = transfers;
+        this.rounds = new PeriodicTask(loop, "load balancing", INTERVAL, this::balance);
     }
 
     /**
@@ -37,33 +42,27 @@ final class Balancer {
     /** Which stream should go where. */
     record Move(String stream, String to) {}
 
-    void begin() {
-        loop.schedule(FIRST.toNanos(), this::look);
+    void start() {
+        rounds.start(FIRST);
     }
 
-    private void look() {
-        if (owned.isClosed()) {
-            return;
-        }
-        List<Load> loads = owned.measure();
-        Futures.whenDone(
-                owned.states(),
-                loop,
-                (states, failure) -> loop.run(() -> {
-                    if (states != null) {
-                        choose(loads, states).ifPresent(this::move);
-                    }
-                    loop.schedule(INTERVAL.toNanos(), this::look);
-                }));
+    void close() {
+        rounds.close();
+    }
+
+    private Promise<Void> balance() {
+        List<Load> loads = table.measureLoad();
+        return placement
+                .states(table::state)
+                .thenAccept(states -> choose(loads, states).ifPresent(this::move));
     }
 
     private void move(Move move) {
         LOG.info("this proxy has more to do than the others; stream {} goes to {}", move.stream(), move.to());
-        Futures.whenDone(owned.give(move.stream(), move.to()), loop, (done, failure) -> {
-            if (failure != null) {
-                LOG.warn("stream {} stays: {}", move.stream(), failure.getMessage());
-            }
-        });
+        transfers
+                .give(move.stream(), move.to())
+                .onComplete(
+                        done -> {}, failure -> LOG.warn("stream {} stays: {}", move.stream(), failure.getMessage()));
     }
 
     /**

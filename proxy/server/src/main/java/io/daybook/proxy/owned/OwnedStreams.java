@@ -3,10 +3,10 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.wire.ProxyState;
-import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -17,11 +17,9 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -44,55 +42,51 @@ public final class OwnedStreams implements AutoCloseable {
     private static final int WAITING_MAX = 10_000; // for each stream
     private static final int RESOLVING_MAX = 100_000; // for all streams
     private static final long WAITING_BYTES_MAX = 64 << 20; // for all
-    private static final int GIVEN_AT_ONCE = 2; // so that none of them is away for long
 
     private final Namespace namespace;
-    private final Limits limits;
+
     private final Loop loop;
     private final String self;
     private final OtherProxies proxies;
     private final Placement placement;
-    private final Probation probation;
+    private final OwnershipTable table;
+    private final StreamTransfers transfers;
+    private final Balancer balancer;
+    private final PeriodicTask cleanup;
     private final Quotas quotas;
     private final OwnedMetrics metrics;
-    private final TreeMap<String, Owned> streams = new TreeMap<>();
-    private final TreeMap<String, CompletableFuture<Void>> closing = new TreeMap<>(); // given back, but not quite yet
+
     private final NameChanges names;
     private final StreamRequests requests;
     // Requests whose id differs from that of the cached writer, by name and id, while the name is resolved
     private final TreeMap<String, List<StreamTask<?>>> rechecking = new TreeMap<>();
     private int resolving; // requests that wait for the id of their stream
     private long waitingBytes; // in requests for streams that are being opened
-    private long countedNanos;
-    private long bytesPerSecond; // until then
-    private boolean draining;
-    private boolean closed;
-
-    /** A proxy without others. */
-    public OwnedStreams(Namespace namespace, Duration idleMax, Loop loop) {
-        this(namespace, Limits.idle(idleMax), "", OtherProxies.NONE, loop);
-    }
 
     /** @param self the address of this proxy, as {@code namespace} has it */
     public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
         this.namespace = namespace;
         this.requests = new StreamRequests(namespace);
-        this.limits = limits;
+
         this.self = self;
         this.proxies = proxies;
         this.loop = loop;
         this.metrics = new OwnedMetrics(namespace.metrics());
         this.quotas = new Quotas(limits, loop, metrics);
-        this.probation = new Probation(loop.clock());
-        this.countedNanos = loop.clock().nanos();
         this.placement = new Placement(namespace, self, proxies, loop);
-        this.names = new NameChanges(namespace, loop, this::checkNames);
-        Balancer balancer = new Balancer(this, loop);
-        loop.execute(() -> {
-            placement.watch();
-            balancer.begin();
-            tidyLater();
+        this.table = new OwnershipTable(namespace, self, placement, metrics, loop);
+        this.transfers = new StreamTransfers(table, placement, proxies, loop);
+        this.names = new NameChanges(namespace, loop, table::releaseRenamed);
+        this.balancer = new Balancer(table, placement, transfers, loop);
+        Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), TIDY_INTERVAL_MAX));
+        this.cleanup = new PeriodicTask(loop, "the release of idle streams", () -> interval, () -> {
+            quotas.tidy();
+            table.releaseIdle(limits.idleRelease());
+            return loop.completed(null);
         });
+        placement.start();
+        balancer.start();
+        cleanup.start(interval);
     }
 
     /**
@@ -175,11 +169,6 @@ public final class OwnedStreams implements AutoCloseable {
         return ask(stream, Appends.bytes(records), true, writer -> writer.append(records, options));
     }
 
-    /** As the other, but does not try again: for callers who have handed in more behind it, and keep it in order themselves. */
-    public CompletableFuture<AppendResult> appendOnce(Target stream, List<LogRecord> records, AppendOptions options) {
-        return appendOnce(stream, records, options, () -> null);
-    }
-
     /** @param refusal asked when its turn has come: why it is not to be appended, or null */
     CompletableFuture<AppendResult> appendOnce(
             Target stream,
@@ -242,7 +231,7 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     private <T> void identifyAndServe(StreamTask<T> request) {
-        if (request.target().id() != 0 || closed) {
+        if (request.target().id() != 0 || table.closed) {
             serve(request);
             return;
         }
@@ -251,7 +240,7 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     private <T> void serve(StreamTask<T> request) {
-        if (closed) {
+        if (table.closed) {
             request.answer()
                     .completeExceptionally(
                             new StreamException.Closed(Outcome.NOT_APPLIED, "this proxy is ending; ask another one"));
@@ -262,25 +251,24 @@ public final class OwnedStreams implements AutoCloseable {
             awaitRecheck(request, earlier);
             return;
         }
-        Owned known = streams.get(request.target().name());
-        StreamException trouble = known == null
-                ? probation.refusal(request.target().name(), request.target().id())
-                : null;
-        if (trouble != null) {
-            request.answer().completeExceptionally(trouble);
+        Target target = request.target();
+        OwnedStream existing = table.get(target.name());
+        StreamException backoff = existing == null ? table.backoffFailure(target.name(), target.id()) : null;
+        if (backoff != null) {
+            request.answer().completeExceptionally(backoff);
             return;
         }
-        Owned owned = known == null ? open(request.target(), false) : known;
+        OwnedStream owned = existing == null ? table.acquire(target, OwnedStream.State.OFFERING) : existing;
         if (owned.writer != null) {
             serve(request, owned, owned.writer);
-        } else if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || owned.waiting.size() == WAITING_MAX) {
+        } else if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || owned.waiters.size() == WAITING_MAX) {
             request.answer().completeExceptionally(tooManyWaiting(request.target()));
         } else {
             waitingBytes += request.bytes();
-            owned.waiting.add(() -> {
+            owned.waiters.add(() -> {
                 waitingBytes -= request.bytes();
                 StreamWriter writer = owned.writer;
-                Throwable refusal = owned.refusal;
+                Throwable refusal = owned.failure;
                 if (refusal != null && owned.id == request.target().id()) {
                     request.answer().completeExceptionally(refusal);
                 } else if (writer != null) {
@@ -292,24 +280,24 @@ public final class OwnedStreams implements AutoCloseable {
         }
     }
 
-    private <T> void serve(StreamTask<T> request, Owned owned, StreamWriter writer) {
+    private <T> void serve(StreamTask<T> request, OwnedStream owned, StreamWriter writer) {
         Target target = request.target();
         if (target.id() != writer.stream().value()) {
             recheck(request, owned);
             return;
         }
-        owned.underWay++;
-        owned.bytes += request.bytes();
+        owned.requestsInFlight++;
+        owned.appendedBytes += request.bytes();
         CompletableFuture<T> done = request.step()
                 .apply(writer)
                 .exceptionallyCompose(failure -> Refusals.confirmed(writer, Futures.cause(failure)));
         onLoop(done, (result, failure) -> {
-            owned.underWay--;
-            owned.usedNanos = loop.clock().nanos();
+            owned.requestsInFlight--;
+            owned.lastUsedNanos = loop.clock().nanos();
             if (failure == null) {
                 request.answer().complete(result);
             } else if (request.again() && Refusals.ownershipEnded(failure)) {
-                release(target.name(), owned);
+                table.release(owned);
                 serve(request.forTheLastTime());
             } else {
                 request.answer().completeExceptionally(failure);
@@ -321,7 +309,7 @@ public final class OwnedStreams implements AutoCloseable {
      * Resolves the name to find out whether the request or the cached writer is out of date. Later requests for the
      * same stream wait behind this one, so that they keep their order.
      */
-    private void recheck(StreamTask<?> request, Owned cached) {
+    private void recheck(StreamTask<?> request, OwnedStream cached) {
         Target target = request.target();
         List<StreamTask<?>> queue = rechecking.get(recheckKey(target));
         if (queue != null) {
@@ -335,7 +323,7 @@ public final class OwnedStreams implements AutoCloseable {
             rechecking.remove(recheckKey(target));
             waiting.forEach(each -> waitingBytes -= each.bytes());
             if (failure == null) {
-                release(target.name(), cached);
+                table.release(cached);
                 waiting.forEach(this::serve);
             } else {
                 Throwable refusal =
@@ -358,350 +346,44 @@ public final class OwnedStreams implements AutoCloseable {
         return target.id() + " " + target.name();
     }
 
-    /** @param here whether no other proxy is to have it */
-    private Owned open(Target target, boolean here) {
-        Owned owned = new Owned();
-        owned.id = target.id();
-        owned.offered = !here;
-        streams.put(target.name(), owned);
-        CompletableFuture<Void> before = closing.getOrDefault(target.name(), CompletableFuture.completedFuture(null));
-        loop.execute(() -> onLoop(before, (ended, lost) -> place(target, owned))); // when the caller has begun to wait
-        return owned;
-    }
-
-    /** Offers the stream to those whose turn it is rather than ours, and else opens it. */
-    private void place(Target target, Owned owned) {
-        String stream = target.name();
-        List<String> better =
-                !owned.offered ? List.of() : draining ? placement.othersFor(stream) : placement.betterThanThis(stream);
-        List<String> reachable =
-                better.stream().filter(proxy -> !proxy.equals(target.gone())).toList();
-        onLoop(placement.offer(stream, reachable, false), (taken, failure) -> {
-            boolean freeSoon = failure instanceof StreamException.Owned other
-                    && (target.waits() && other.owner().address().equals(target.gone())
-                            || other.owner().address().equals(self)) // under the name it had before
-                    && !draining;
-            if (freeSoon) {
-                openHere(target, owned);
-            } else if (taken == null) {
-                known(stream, owned, null, failure);
-            } else if (!taken.isEmpty()) {
-                known(stream, owned, null, Refusals.ownedBy(taken));
-            } else if (draining) {
-                known(stream, owned, null, Refusals.ending());
-            } else {
-                openHere(target, owned);
-            }
-        });
-    }
-
-    private void openHere(Target target, Owned owned) {
-        owned.offered = false;
-        String gone = target.waits() ? target.gone() : "";
-        Promise<StreamWriter> opened = loop.<LogStream>adopt(requests.open(target.name(), target.id()))
-                .thenCompose(stream -> {
-                    owned.id = stream.id().value();
-                    return Opening.writer(stream, gone, self);
-                });
-        onLoop(opened, (writer, refusal) -> {
-            if (refusal instanceof StreamException.Owned other
-                    && other.owner().address().equals(self)) {
-                // The writer is still cached under an earlier name, because the check after the rename missed it.
-                checkNames();
-            }
-            probation.tried(target.name(), owned.id, refusal);
-            known(target.name(), owned, writer, refusal);
-        });
-    }
-
-    /** Tells those who wait who has the stream. */
-    private void known(String stream, Owned owned, @Nullable StreamWriter writer, @Nullable Throwable refusal) {
-        owned.writer = writer;
-        owned.refusal = refusal;
-        owned.sinceNanos = loop.clock().nanos();
-        owned.usedNanos = owned.sinceNanos;
-        if (writer == null) {
-            streams.remove(stream, owned);
-        } else {
-            onLoop(writer.closed(), (ended, lost) -> {
-                if (owned.writer == writer) {
-                    streams.remove(stream, owned);
-                }
-            });
-        }
-        List<Runnable> waited = List.copyOf(owned.waiting);
-        owned.waiting.clear();
-        waited.forEach(Runnable::run);
-        if (writer != null && closed) {
-            release(stream, owned);
-        } else if (writer != null && draining) {
-            give(stream, owned, placement.othersFor(stream));
-        }
-    }
-
     private <T extends @Nullable Object> void onLoop(
             CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> next) {
         Futures.whenDone(future, loop, (value, failure) -> loop.run(() -> next.accept(value, failure)));
     }
 
-    // ---- handing over
-
-    /** Becomes the owner of a stream that is free: see {@link OtherProxies#take}. */
-    public CompletableFuture<Void> take(String stream, boolean handed) {
-        Promise<Void> answer = loop.promise();
-        loop.run(() -> take(stream, handed, answer));
-        return answer;
+    /** Returns the operations that move streams between this proxy and others. */
+    public StreamTransfers transfers() {
+        return transfers;
     }
 
-    private void take(String stream, boolean handed, Promise<Void> answer) {
-        Owned present = streams.get(stream);
-        StreamException trouble = present == null ? probation.refusal(stream, 0) : null;
-        if (trouble != null || closed || draining || present != null && present.offered && !handed) {
-            answer.completeExceptionally(trouble == null ? Refusals.ending() : trouble);
-        } else if (present != null && present.offered) {
-            present.waiting.add(() -> take(stream, true, answer)); // what was asked is out of date
-        } else {
-            Owned owned = present == null ? open(Target.named(stream), true) : present;
-            if (owned.writer != null) {
-                answer.complete(null);
-            } else {
-                owned.waiting.add(() -> {
-                    if (owned.writer != null) {
-                        if (handed) {
-                            owned.writer.barrier(); // so that a segment is ready when those come who append to it
-                        }
-                        answer.complete(null);
-                    } else {
-                        answer.completeExceptionally(owned.refusal == null ? Refusals.ending() : owned.refusal);
-                    }
-                });
-            }
-        }
-    }
-
-    /** As {@link #take}; if another proxy has the stream, that one hands it over. */
-    public CompletableFuture<Void> fetch(String stream) {
-        return take(stream, true).exceptionallyCompose(failure -> {
-            String owner = Futures.cause(failure) instanceof StreamException.Owned owned
-                    ? owned.owner().address()
-                    : "";
-            return Redirects.isProxy(owner)
-                    ? proxies.give(owner, stream, self)
-                    : CompletableFuture.failedFuture(failure);
-        });
-    }
-
-    /** Hands a stream that is ours to the proxy at {@code to}. Who appends meanwhile waits, and is then told where it is. Fails with Unavailable if it is not ours, or that proxy takes none. */
-    public CompletableFuture<Void> give(String stream, String to) {
-        Promise<Void> answer = loop.promise();
-        onLoop(placement.look(), (looked, impossible) -> {
-            Owned owned = streams.get(stream);
-            if (owned == null || owned.writer == null || !placement.others().contains(to)) {
-                answer.completeExceptionally(new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED,
-                        placement.others().contains(to)
-                                ? "stream %s is not with this proxy now; ask again in a moment".formatted(stream)
-                                : "no proxy of this cluster is at %s".formatted(to),
-                        null));
-                return;
-            }
-            onLoop(give(stream, owned, List.of(to)), (taken, failure) -> {
-                if (to.equals(taken)) {
-                    answer.complete(null);
-                } else {
-                    answer.completeExceptionally(
-                            failure != null
-                                    ? failure
-                                    : new StreamException.Unavailable(
-                                            Outcome.NOT_APPLIED,
-                                            "the proxy at %s takes no streams now".formatted(to),
-                                            null));
-                }
-            });
-        });
-        return answer;
-    }
-
-    /** Hands all streams to other proxies and takes no more, until {@link #resume}. Completes when none is left here. */
-    public CompletableFuture<Void> drain() {
-        Promise<Void> drained = loop.promise();
-        loop.run(() -> {
-            draining = true;
-            onLoop(placement.look(), (looked, impossible) -> {
-                ArrayDeque<String> left = new ArrayDeque<>(streams.keySet());
-                List<CompletableFuture<Void>> lines = new ArrayList<>();
-                for (int i = 0; i < GIVEN_AT_ONCE; i++) {
-                    lines.add(giveAll(left));
-                }
-                onLoop(
-                        CompletableFuture.allOf(lines.toArray(new CompletableFuture<?>[0])),
-                        (all, bug) -> drained.complete(null));
-            });
-        });
-        return drained;
-    }
-
-    /** Gives one after the other. */
-    private Promise<Void> giveAll(ArrayDeque<String> left) {
-        Promise<Void> done = loop.promise();
-        giveNext(left, done);
-        return done;
-    }
-
-    private void giveNext(ArrayDeque<String> left, Promise<Void> done) {
-        while (draining && !closed && !left.isEmpty()) {
-            String stream = left.remove();
-            Owned owned = streams.get(stream);
-            if (owned != null && owned.writer != null) { // one that is being opened is given away then
-                onLoop(give(stream, owned, placement.othersFor(stream)), (taken, failure) -> giveNext(left, done));
-                return;
-            }
-        }
-        done.complete(null);
-    }
-
-    /** Names of the streams that are ours now, in order. */
+    /** Returns the sorted names of the streams that this proxy owns. */
     public CompletableFuture<List<String>> names() {
-        Promise<List<String>> names = loop.promise();
-        loop.run(() -> names.complete(streams.entrySet().stream()
-                .filter(each -> each.getValue().writer != null)
-                .map(Map.Entry::getKey)
-                .toList()));
-        return names;
+        return Async.on(
+                loop,
+                () -> loop.completed(
+                        table.owned().stream().map(stream -> stream.name).toList()));
     }
 
-    /** How this proxy is doing. */
+    /** Returns the state of this proxy. */
     public CompletableFuture<ProxyState> state() {
-        Promise<ProxyState> state = loop.promise();
-        loop.run(() -> state.complete(new ProxyState(self, streams.size(), bytesPerSecond, draining)));
-        return state;
+        return Async.on(loop, () -> loop.completed(table.state()));
     }
 
-    /** What has been appended to each stream since the last call. */
-    List<Balancer.Load> measure() {
-        long now = loop.clock().nanos();
-        double seconds = Math.max(1, now - countedNanos) / 1e9;
-        countedNanos = now;
-        List<Balancer.Load> loads = new ArrayList<>();
-        streams.forEach((stream, owned) -> {
-            loads.add(new Balancer.Load(
-                    stream, (long) (owned.bytes / seconds), Duration.ofNanos(now - owned.sinceNanos)));
-            owned.bytes = 0;
-        });
-        bytesPerSecond = loads.stream().mapToLong(Balancer.Load::bytesPerSecond).sum();
-        return loads;
-    }
-
-    boolean isClosed() {
-        return closed;
-    }
-
-    /** How all proxies are doing that answer, this one first. */
+    /** Returns the states of all proxies that respond, this one first. */
     public CompletableFuture<List<ProxyState>> states() {
-        return placement.look().thenCompose(looked -> state()).thenCompose(placement::states);
+        return Async.on(loop, () -> placement.states(table::state));
     }
 
-    /** Takes streams again. */
-    public CompletableFuture<Void> resume() {
-        Promise<Void> resumed = loop.promise();
-        loop.run(() -> {
-            draining = false;
-            resumed.complete(null);
-        });
-        return resumed;
-    }
-
-    /** Completes with the one of {@code to} that has the stream now, or an empty word if none took it; fails with Owned if another process did. */
-    private Promise<String> give(String stream, Owned owned, List<String> to) {
-        Promise<String> given = loop.promise();
-        StreamWriter writer = Objects.requireNonNull(owned.writer, "it is ours");
-        owned.writer = null;
-        owned.offered = true;
-        long began = loop.clock().nanos();
-        onLoop(
-                writer.close(),
-                (ended, lost) -> onLoop(placement.offer(stream, to, true), (taken, failure) -> {
-                    metrics.handed(taken, loop.clock().nanos() - began);
-                    known(
-                            stream,
-                            owned,
-                            null,
-                            taken == null ? failure : taken.isEmpty() ? null : Refusals.ownedBy(taken));
-                    if (taken == null) {
-                        given.completeExceptionally(failure);
-                    } else {
-                        given.complete(taken);
-                    }
-                }));
-        return given;
-    }
-
-    // ---- giving back
-
-    private void tidyLater() {
-        if (!closed) {
-            long often = Math.min(limits.idleRelease().dividedBy(2).toNanos(), TIDY_INTERVAL_MAX.toNanos());
-            loop.schedule(often, this::tidy);
-        }
-    }
-
-    private void tidy() {
-        long now = loop.clock().nanos();
-        metrics.owned.set(streams.size());
-        quotas.tidy();
-        probation.tidy();
-        new TreeMap<>(streams).forEach((stream, owned) -> {
-            StreamWriter writer = owned.writer;
-            if (writer == null) {
-                return; // still opening
-            }
-            if (owned.underWay == 0
-                    && now - owned.usedNanos >= limits.idleRelease().toNanos()) {
-                release(stream, owned);
-            }
-        });
-        tidyLater();
-    }
-
-    private void checkNames() {
-        new TreeMap<>(streams).forEach((stream, owned) -> {
-            if (owned.writer != null) {
-                checkName(stream, owned, owned.writer);
-            }
-        });
-    }
-
-    /** Gives {@code owned} back if its name has come to mean another stream, or none. */
-    private void checkName(String stream, Owned owned, StreamWriter writer) {
-        onLoop(namespace.open(stream), (present, failure) -> {
-            boolean other = present != null && !present.id().equals(writer.stream());
-            if (other || failure instanceof StreamException.NotFound) {
-                release(stream, owned);
-            }
-        });
-    }
-
-    private void release(String stream, Owned owned) {
-        StreamWriter writer = owned.writer;
-        if (writer != null && streams.remove(stream, owned)) {
-            CompletableFuture<Void> ending = writer.close();
-            closing.put(stream, ending);
-            onLoop(ending, (ended, failure) -> closing.remove(stream, ending));
-        }
-    }
-
-    /** Gives all streams back; what is under way is stored first. */
+    /** Releases all streams, after storing the appends in flight. A stream that is being opened is released once open. */
     @Override
     public void close() {
         loop.run(() -> {
-            closed = true;
-            placement.close();
-            new TreeMap<>(streams).forEach((stream, owned) -> {
-                if (owned.writer != null) { // else once it is open
-                    release(stream, owned);
-                }
-            });
+            table.closed = true;
+            table.owned().forEach(table::release);
         });
+        placement.close();
+        balancer.close();
+        cleanup.close();
         names.close();
     }
 }

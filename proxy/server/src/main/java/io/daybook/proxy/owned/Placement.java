@@ -1,7 +1,8 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.wire.ProxyState;
@@ -11,10 +12,11 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The other proxies, and which of them is to have which stream. All of them compute the same from the names alone, and when one comes or goes only its own streams move. Belongs to the loop. */
 final class Placement {
@@ -27,7 +29,7 @@ final class Placement {
     private final Loop loop;
     private final TreeMap<String, Long> silentUntilNanos = new TreeMap<>();
     private List<String> others = List.of(); // proxies that run
-    private boolean over;
+    private final PeriodicTask refreshes;
 
     /** @param self the address of this proxy */
     Placement(Namespace namespace, String self, OtherProxies proxies, Loop loop) {
@@ -35,30 +37,21 @@ final class Placement {
         this.self = self;
         this.proxies = proxies;
         this.loop = loop;
+        this.refreshes = new PeriodicTask(loop, "the refresh of the list of proxies", LOOK_INTERVAL, this::look);
     }
 
     /** Looks for other proxies now and then. */
-    void watch() {
-        if (!over) {
-            Futures.whenDone(look(), loop, (done, failure) -> loop.schedule(LOOK_INTERVAL.toNanos(), this::watch));
-        }
+    void start() {
+        refreshes.start(Duration.ZERO);
     }
 
     /** Looks for other proxies; completes in any case. While the metadata store does not answer, those from before count. */
     Promise<Void> look() {
-        Promise<Void> looked = loop.promise();
-        Futures.whenDone(
-                namespace.processes(),
-                loop,
-                (addresses, failure) -> loop.run(() -> {
-                    if (addresses != null) {
-                        others = addresses.stream()
-                                .filter(address -> Redirects.isProxy(address) && !address.equals(self))
-                                .toList();
-                    }
-                    looked.complete(null);
-                }));
-        return looked;
+        return loop.<List<String>>adopt(namespace.processes())
+                .thenAccept(addresses -> others = addresses.stream()
+                        .filter(address -> Redirects.isProxy(address) && !address.equals(self))
+                        .toList())
+                .recover(Exception.class, unavailable -> null);
     }
 
     /** Those that run and answer. */
@@ -84,46 +77,33 @@ final class Placement {
 
     /** Asks one after the other. Completes with the one that takes the stream, or an empty word; fails with Owned if somebody has it. */
     Promise<String> offer(String stream, List<String> to, boolean handed) {
-        Promise<String> taken = loop.promise();
-        offer(stream, to.iterator(), handed, taken);
-        return taken;
-    }
-
-    private void offer(String stream, Iterator<String> to, boolean handed, Promise<String> taken) {
-        if (!to.hasNext()) {
-            taken.complete("");
-            return;
+        if (to.isEmpty()) {
+            return loop.completed("");
         }
-        String proxy = to.next();
-        Futures.whenDone(
-                proxies.take(proxy, stream, handed),
-                loop,
-                (done, failure) -> loop.run(() -> {
-                    if (failure == null) {
-                        taken.complete(proxy);
-                    } else if (failure instanceof StreamException.Owned) {
-                        taken.completeExceptionally(failure);
-                    } else {
-                        if (failure instanceof StreamException known && known.outcome() == Outcome.UNKNOWN) {
-                            silentUntilNanos.put(proxy, loop.clock().nanos() + SILENCE.toNanos());
-                        }
-                        offer(stream, to, handed, taken);
+        String proxy = to.get(0);
+        return loop.adopt(proxies.take(proxy, stream, handed))
+                .thenApply(taken -> proxy)
+                .recoverWith(Exception.class, failure -> {
+                    if (failure instanceof StreamException.Owned) {
+                        return loop.failed(failure);
                     }
-                }));
+                    if (failure instanceof StreamException known && known.outcome() == Outcome.UNKNOWN) {
+                        silentUntilNanos.put(proxy, loop.clock().nanos() + SILENCE.toNanos());
+                    }
+                    return offer(stream, to.subList(1, to.size()), handed);
+                });
     }
 
     /** How the others are doing that answer, behind {@code own}. */
-    CompletableFuture<List<ProxyState>> states(ProxyState own) {
-        CompletableFuture<List<ProxyState>> states = CompletableFuture.completedFuture(new ArrayList<>(List.of(own)));
-        for (String other : others()) {
-            states = states.thenCombine(proxies.state(other).handle((state, silence) -> state), (found, state) -> {
-                if (state != null) {
-                    found.add(state);
-                }
-                return found;
-            });
-        }
-        return states;
+    Promise<List<ProxyState>> states(Supplier<ProxyState> own) {
+        return look().thenCompose(refreshed -> Async.map(
+                        loop,
+                        others(),
+                        Integer.MAX_VALUE,
+                        other -> proxies.state(other).exceptionally(unreachable -> null)))
+                .thenApply(states -> Stream.concat(
+                                Stream.of(own.get()), states.stream().filter(Objects::nonNull))
+                        .toList());
     }
 
     private static List<String> sorted(String stream, List<String> proxies) {
@@ -135,6 +115,6 @@ final class Placement {
     }
 
     void close() {
-        over = true;
+        refreshes.close();
     }
 }

@@ -67,63 +67,55 @@ final class SharedTail {
         this.onEnd = onEnd;
         this.loop = loop;
         this.onKept = onKept;
-        Futures.whenDone(
-                stream.openReader(StartPosition.tail(), ReaderOptions.DEFAULT.withStored(stored)),
-                loop,
-                (opened, failure) -> loop.run(() -> {
-                    if (opened == null || over) {
-                        end(null);
-                        if (opened != null) {
-                            opened.close();
-                        }
-                        return;
-                    }
-                    reader = opened;
-                    next = opened.offset();
-                    wake();
-                    read(opened);
-                }));
+        loop.<StreamReader>adopt(stream.openReader(StartPosition.tail(), ReaderOptions.DEFAULT.withStored(stored)))
+                .onComplete(this::onOpened, failure -> end(null));
+    }
+
+    private void onOpened(StreamReader opened) {
+        if (over) {
+            opened.close();
+            return;
+        }
+        reader = opened;
+        next = opened.offset();
+        wake();
+        read(opened);
     }
 
     private void read(StreamReader from) {
-        Futures.whenDone(
-                from.next(RECORDS_MAX, CHUNK_BYTES, FOREVER),
-                loop,
-                (records, failure) -> loop.run(() -> {
-                    if (records == null) {
-                        onFailure(from, failure);
-                    } else if (over || !records.gaps().isEmpty()) {
-                        end(null);
-                    } else {
-                        add(records);
-                        if (records.endOfStream()) {
-                            checkSealedLater(from);
-                        } else {
-                            read(from);
-                        }
-                    }
-                }));
+        loop.<Records>adopt(from.next(RECORDS_MAX, CHUNK_BYTES, FOREVER))
+                .onComplete(records -> onRecords(from, records), failure -> onFailure(from, failure));
+    }
+
+    private void onRecords(StreamReader from, Records records) {
+        if (over || !records.gaps().isEmpty()) {
+            end(null);
+            return;
+        }
+        add(records);
+        if (records.endOfStream()) {
+            checkSealedLater(from);
+        } else {
+            read(from);
+        }
     }
 
     /**
      * Only this reader can tell whether the metadata is the same after an outage. It is therefore kept for as long as a
      * new reader would wait, and the followers fail if the outage lasts longer.
      */
-    private void onFailure(StreamReader from, @Nullable Throwable failure) {
+    private void onFailure(StreamReader from, Throwable failure) {
         if (over || !(failure instanceof StreamException.Unavailable)) {
             end(rollback(failure));
             return;
         }
-        Futures.whenDone(
-                stream.tail(),
-                loop,
-                (tail, stillFailing) -> loop.run(() -> {
-                    if (stillFailing instanceof StreamException.Unavailable) {
-                        end(stillFailing);
-                    } else if (!over) {
-                        read(from);
-                    }
-                }));
+        Futures.whenDone(loop.adopt(stream.tail()), loop, (tail, stillFailing) -> {
+            if (stillFailing instanceof StreamException.Unavailable) {
+                end(stillFailing);
+            } else if (!over) {
+                read(from);
+            }
+        });
     }
 
     /** A metadata restore can also undo the seal, and lose the records that are kept. */
@@ -132,16 +124,13 @@ final class SharedTail {
             if (over) {
                 return;
             }
-            Futures.whenDone(
-                    from.next(1, 1, Duration.ZERO),
-                    loop,
-                    (records, failure) -> loop.run(() -> {
-                        if (records != null && records.isEmpty() && records.endOfStream()) {
-                            checkSealedLater(from);
-                        } else {
-                            end(rollback(failure));
-                        }
-                    }));
+            Futures.whenDone(loop.adopt(from.next(1, 1, Duration.ZERO)), loop, (records, failure) -> {
+                if (records != null && records.isEmpty() && records.endOfStream()) {
+                    checkSealedLater(from);
+                } else {
+                    end(rollback(failure));
+                }
+            });
         });
     }
 

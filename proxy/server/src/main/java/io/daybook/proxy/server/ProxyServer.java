@@ -234,6 +234,7 @@ public final class ProxyServer implements AutoCloseable {
         Serving last = serving;
         if (last != null) {
             last.owned()
+                    .transfers()
                     .drain()
                     .completeOnTimeout(null, DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();

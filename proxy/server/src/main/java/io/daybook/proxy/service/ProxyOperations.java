@@ -36,12 +36,12 @@ public final class ProxyOperations {
 
     /** Hands all streams to other proxies, and accepts no more until {@link #resume}. */
     public CompletableFuture<ProxyState> drain(Caller caller) {
-        return change(caller, Action.DRAIN, "", owned::drain);
+        return change(caller, Action.DRAIN, "", owned.transfers()::drain);
     }
 
     /** Accepts streams again. */
     public CompletableFuture<ProxyState> resume(Caller caller) {
-        return change(caller, Action.DRAIN, "", owned::resume);
+        return change(caller, Action.DRAIN, "", owned.transfers()::resume);
     }
 
     /**
@@ -50,17 +50,17 @@ public final class ProxyOperations {
      * @param handedOver whether the caller is the proxy that has owned the stream until now
      */
     public CompletableFuture<ProxyState> take(Caller caller, String stream, boolean handedOver) {
-        return change(caller, Action.MOVE, stream, () -> owned.take(stream, handedOver));
+        return change(caller, Action.MOVE, stream, () -> owned.transfers().take(stream, handedOver));
     }
 
     /** Becomes the owner of a stream, also if another proxy owns it. */
     public CompletableFuture<ProxyState> fetch(Caller caller, String stream) {
-        return change(caller, Action.MOVE, stream, () -> owned.fetch(stream));
+        return change(caller, Action.MOVE, stream, () -> owned.transfers().fetch(stream));
     }
 
     /** Hands a stream that this proxy owns to the proxy with the URL {@code to}. */
     public CompletableFuture<ProxyState> give(Caller caller, String stream, String to) {
-        return change(caller, Action.MOVE, stream, () -> owned.give(stream, to));
+        return change(caller, Action.MOVE, stream, () -> owned.transfers().give(stream, to));
     }
 
     private CompletableFuture<ProxyState> change(

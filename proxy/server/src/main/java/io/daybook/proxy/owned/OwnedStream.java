@@ -1,0 +1,70 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.stream.StreamWriter;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This proxy's ownership of one stream, from the attempt to acquire the stream until its release.
+ *
+ * <pre>
+ * OFFERING     -> OPENING       no proxy that placement prefers has accepted the stream
+ * OFFERING     -> RELEASED      another process owns the stream, or this proxy is draining
+ * OPENING      -> OWNED         the writer is open
+ * OPENING      -> RELEASED      the writer could not be opened
+ * OWNED        -> HANDING_OVER  the stream is moved, or this proxy is draining
+ * OWNED        -> RELEASED      the stream is idle, renamed or deleted, the writer has ended, or this proxy is stopping
+ * HANDING_OVER -> RELEASED      another proxy has accepted the stream, or all have declined
+ * </pre>
+ *
+ * <p>The first state is OFFERING, or OPENING if this proxy was asked to take the stream. Requests wait in all states
+ * except OWNED and RELEASED. {@link OwnershipTable} makes all transitions.
+ *
+ * <p>Thread safety: belongs to the loop of {@link OwnedStreams}.
+ */
+final class OwnedStream {
+    enum State {
+        OFFERING,
+        OPENING,
+        OWNED,
+        HANDING_OVER,
+        RELEASED
+    }
+
+    final String name;
+
+    /** The callbacks to run, in order, when an acquisition or a hand-over has finished. */
+    final List<Runnable> waiters = new ArrayList<>();
+
+    State state;
+
+    /** The id of the stream, or 0 while it is unknown. */
+    long id;
+
+    /** The writer of the stream. It is null unless the state is OWNED. */
+    @Nullable
+    StreamWriter writer;
+
+    /** In state RELEASED, the failure for the requests that have waited. If it is null, those requests start again. */
+    @Nullable
+    Throwable failure;
+
+    int requestsInFlight;
+    long acquiredNanos;
+    long lastUsedNanos;
+
+    /** The bytes that have been appended since the load was last measured. */
+    long appendedBytes;
+
+    OwnedStream(String name, long id, State state) {
+        this.name = name;
+        this.id = id;
+        this.state = state;
+    }
+
+    /** Returns whether the stream is being offered to other proxies. */
+    boolean isOffered() {
+        return state == State.OFFERING || state == State.HANDING_OVER;
+    }
+}

@@ -1,0 +1,275 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.namespace.Namespace;
+import io.daybook.proxy.owned.OwnedStream.State;
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.wire.ProxyState;
+import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The streams that this proxy owns or is acquiring, by name. Acquires, hands over and releases them, which are the
+ * transitions listed in {@link OwnedStream}.
+ *
+ * <p>Thread safety: belongs to the loop of {@link OwnedStreams}.
+ */
+final class OwnershipTable {
+    /** How long to wait for an owner that is not another proxy, since such a writer may finish soon. */
+    private static final Duration DIRECT_OWNER_TIMEOUT = Duration.ofSeconds(5);
+
+    /** How long to wait for an unreachable proxy. A killed process owns its streams until its session expires. */
+    private static final Duration DEAD_OWNER_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Namespace namespace;
+    private final String self;
+    private final Placement placement;
+    private final OwnedMetrics metrics;
+    private final Loop loop;
+    private final Probation openBackoff;
+    private final TreeMap<String, OwnedStream> streams = new TreeMap<>();
+
+    /** The released streams whose writers are still closing. A new acquisition of the same name waits for the close. */
+    private final TreeMap<String, Promise<Void>> closing = new TreeMap<>();
+
+    private long measuredNanos;
+    private long bytesPerSecond;
+
+    /** Whether this proxy declines new streams, and hands over those that it has. */
+    boolean draining;
+
+    /** Whether this proxy is stopping. */
+    boolean closed;
+
+    OwnershipTable(Namespace namespace, String self, Placement placement, OwnedMetrics metrics, Loop loop) {
+        this.namespace = namespace;
+        this.self = self;
+        this.placement = placement;
+        this.metrics = metrics;
+        this.loop = loop;
+        this.openBackoff = new Probation(loop.clock());
+        this.measuredNanos = loop.clock().nanos();
+    }
+
+    /** Returns the entry of a stream, which is never in state RELEASED, or null. */
+    @Nullable
+    OwnedStream get(String name) {
+        return streams.get(name);
+    }
+
+    /** Returns a snapshot of the streams in state OWNED, sorted by name. */
+    List<OwnedStream> owned() {
+        return streams.values().stream()
+                .filter(stream -> stream.state == State.OWNED)
+                .toList();
+    }
+
+    /** Returns the failure for a stream that must not be acquired yet because it recently failed to open, or null. */
+    @Nullable
+    StreamException backoffFailure(String name, long id) {
+        return streams.containsKey(name) ? null : openBackoff.refusal(name, id);
+    }
+
+    /**
+     * Adds an entry for a stream that has none, and starts to acquire the stream in a later task, so that the caller can
+     * first add its waiter.
+     *
+     * @param first OFFERING to ask the proxies that placement prefers first, or OPENING to skip them
+     */
+    OwnedStream acquire(Target target, State first) {
+        OwnedStream stream = new OwnedStream(target.name(), target.id(), first);
+        streams.put(stream.name, stream);
+        Promise<Void> previousWriter = closing.getOrDefault(stream.name, loop.completed(null));
+        Async.delay(loop, Duration.ZERO)
+                .thenCompose(started -> previousWriter)
+                .thenCompose(released -> offerToPreferredProxies(target, stream))
+                .thenCompose(declined -> open(target, stream))
+                .onComplete(writer -> onOpened(stream, writer), failure -> onReleased(stream, failure));
+        return stream;
+    }
+
+    /** Completes if this proxy should open the stream. Fails with Owned if another process has it. */
+    private Promise<Void> offerToPreferredProxies(Target target, OwnedStream stream) {
+        List<String> preferred = stream.state != State.OFFERING
+                ? List.of()
+                : draining ? placement.othersFor(stream.name) : placement.betterThanThis(stream.name);
+        List<String> reachable =
+                preferred.stream().filter(proxy -> !proxy.equals(target.gone())).toList();
+        return placement
+                .offer(stream.name, reachable, false)
+                .thenAccept(acceptor -> {
+                    if (!acceptor.isEmpty() || draining) {
+                        throw acceptor.isEmpty() ? Refusals.ending() : Refusals.ownedBy(acceptor);
+                    }
+                })
+                .recoverWith(StreamException.Owned.class, other -> {
+                    // The stream will soon be free if its owner is dead, or is this proxy under an earlier stream name.
+                    String owner = other.owner().address();
+                    boolean freeSoon = owner.equals(self) || (target.waits() && owner.equals(target.gone()));
+                    return freeSoon && !draining ? loop.completed(null) : loop.failed(other);
+                });
+    }
+
+    private Promise<StreamWriter> open(Target target, OwnedStream stream) {
+        stream.state = State.OPENING;
+        Promise<StreamWriter> opened = loop.<LogStream>adopt(
+                        new StreamRequests(namespace).open(stream.name, target.id()))
+                .thenCompose(found -> {
+                    stream.id = found.id().value();
+                    return openWriter(found, target.waits() ? target.gone() : "");
+                });
+        return opened.whenComplete((writer, thrown) -> {
+            Throwable failure = thrown == null ? null : Futures.cause(thrown);
+            if (failure instanceof StreamException.Owned other
+                    && other.owner().address().equals(self)) {
+                // The writer is still cached under an earlier name, because the check after the rename missed it.
+                releaseRenamed();
+            }
+            openBackoff.tried(stream.name, stream.id, failure);
+        });
+    }
+
+    /** Opens a writer. Waits for the current owner unless that is a live proxy, to which the client can be redirected. */
+    private Promise<StreamWriter> openWriter(LogStream stream, String deadProxy) {
+        return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT))
+                .recoverWith(StreamException.Owned.class, other -> {
+                    String owner = other.owner().address();
+                    if (owner.isEmpty()
+                            || (Redirects.isProxy(owner) && !owner.equals(self) && !owner.equals(deadProxy))) {
+                        return loop.failed(other);
+                    }
+                    Duration timeout = owner.equals(deadProxy) ? DEAD_OWNER_TIMEOUT : DIRECT_OWNER_TIMEOUT;
+                    return loop.adopt(stream.openWriter(WriterOptions.waiting(timeout)));
+                });
+    }
+
+    private void onOpened(OwnedStream stream, StreamWriter writer) {
+        stream.state = State.OWNED;
+        stream.writer = writer;
+        stream.acquiredNanos = loop.clock().nanos();
+        stream.lastUsedNanos = stream.acquiredNanos;
+        runWaiters(stream);
+        loop.adopt(writer.closed()).onComplete(ended -> onWriterEnded(stream), lost -> onWriterEnded(stream));
+        if (closed) {
+            release(stream);
+        } else if (draining && stream.state == State.OWNED) {
+            handOver(stream, placement.othersFor(stream.name));
+        }
+    }
+
+    private void onWriterEnded(OwnedStream stream) {
+        if (stream.state == State.OWNED) {
+            onReleased(stream, null);
+        }
+    }
+
+    private void onReleased(OwnedStream stream, @Nullable Throwable failure) {
+        stream.state = State.RELEASED;
+        stream.writer = null;
+        stream.failure = failure;
+        streams.remove(stream.name, stream);
+        runWaiters(stream);
+    }
+
+    private static void runWaiters(OwnedStream stream) {
+        List<Runnable> waiters = List.copyOf(stream.waiters);
+        stream.waiters.clear();
+        waiters.forEach(Runnable::run);
+    }
+
+    /**
+     * Closes the writer of a stream in state OWNED, and offers the stream to one of {@code candidates} after another.
+     * Completes with the proxy that has accepted it, or with the empty string if none has. Fails with Owned if another
+     * process has acquired the stream meanwhile.
+     */
+    Promise<String> handOver(OwnedStream stream, List<String> candidates) {
+        StreamWriter writer = Objects.requireNonNull(stream.writer, "only an owned stream can be handed over");
+        stream.state = State.HANDING_OVER;
+        stream.writer = null;
+        long startNanos = loop.clock().nanos();
+        Promise<String> result = loop.promise();
+        Promise<String> offered = close(writer).thenCompose(released -> placement.offer(stream.name, candidates, true));
+        Futures.whenDone(offered, loop, (acceptor, failure) -> {
+            metrics.handed(acceptor, loop.clock().nanos() - startNanos);
+            onReleased(stream, acceptor == null || acceptor.isEmpty() ? failure : Refusals.ownedBy(acceptor));
+            result.follow(offered);
+        });
+        return result;
+    }
+
+    /** Closes the writer of a stream, after the appends in flight. Does nothing unless the stream is in state OWNED. */
+    void release(OwnedStream stream) {
+        StreamWriter writer = stream.writer;
+        if (writer != null) {
+            onReleased(stream, null);
+            Promise<Void> released = close(writer);
+            closing.put(stream.name, released);
+            released.thenRun(() -> closing.remove(stream.name, released));
+        }
+    }
+
+    private void releaseIf(boolean condition, OwnedStream stream) {
+        if (condition) {
+            release(stream);
+        }
+    }
+
+    /** Ignores a failure, because it has ended the ownership too, and the next owner recovers the stream. */
+    private Promise<Void> close(StreamWriter writer) {
+        return loop.<Void>adopt(writer.close()).exceptionally(lost -> null);
+    }
+
+    /** Releases the streams that have had no request for {@code idleTimeout}, and forgets old failures to open. */
+    void releaseIdle(Duration idleTimeout) {
+        metrics.owned.set(streams.size());
+        openBackoff.tidy();
+        for (OwnedStream stream : owned()) {
+            long idleNanos = loop.clock().nanos() - stream.lastUsedNanos;
+            releaseIf(stream.requestsInFlight == 0 && idleNanos >= idleTimeout.toNanos(), stream);
+        }
+    }
+
+    /** Resolves the names of all owned streams, and releases those whose name now refers to another stream or to none. */
+    void releaseRenamed() {
+        for (OwnedStream stream : owned()) {
+            loop.<LogStream>adopt(namespace.open(stream.name))
+                    .onComplete(
+                            current -> releaseIf(current.id().value() != stream.id, stream),
+                            failure -> releaseIf(failure instanceof StreamException.NotFound, stream));
+        }
+    }
+
+    /** Returns the append rate of each stream since the previous call. */
+    List<Balancer.Load> measureLoad() {
+        long now = loop.clock().nanos();
+        double seconds = Math.max(1, now - measuredNanos) / 1e9;
+        measuredNanos = now;
+        List<Balancer.Load> loads = new ArrayList<>();
+        for (OwnedStream stream : streams.values()) {
+            loads.add(new Balancer.Load(
+                    stream.name,
+                    (long) (stream.appendedBytes / seconds),
+                    Duration.ofNanos(now - stream.acquiredNanos)));
+            stream.appendedBytes = 0;
+        }
+        bytesPerSecond = loads.stream().mapToLong(Balancer.Load::bytesPerSecond).sum();
+        return loads;
+    }
+
+    /** Returns the state of this proxy, with the load that was last measured. */
+    ProxyState state() {
+        return new ProxyState(self, streams.size(), bytesPerSecond, draining);
+    }
+}
