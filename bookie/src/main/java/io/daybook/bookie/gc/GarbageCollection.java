@@ -1,135 +1,114 @@
 package io.daybook.bookie.gc;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.base.time.Deadline;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.Tombstones;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the room of deleted ledgers, round after round: learns which were deleted, then has the store empty and delete files.
+ * Reclaims the disk space of deleted ledgers. Each round finds the ledgers that were deleted, and then asks the entry
+ * store to delete or compact its entry logs.
  *
- * <p>Deletions by Daybook's clients are heard of within a minute, and before each flush, so that what was deleted while it was in memory is never written to an
- * entry log. While room is short, a round follows the other; ledgers that were deleted without a word are looked for as seldom as otherwise, since that takes a list of all
- * ledgers of the cluster. Belongs to its loop.
+ * <p>Deletions by Daybook clients leave tombstones, which {@link TombstoneSweep} reads every minute and before a flush.
+ * The flush can then skip the cached entries of deleted ledgers. Deletions without a tombstone are found by
+ * {@link AbsenceScan}.
+ *
+ * <p>While disk space is low, a round runs every ten seconds. The absence scan keeps its configured interval, because
+ * it lists all ledgers of the cluster.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 public final class GarbageCollection {
     private static final Logger LOG = LoggerFactory.getLogger(GarbageCollection.class);
-    private static final Duration SWEEP = Duration.ofMinutes(1);
-    private static final Duration SWEEP_REST = Duration.ofSeconds(10);
-    private static final Duration WAIT_HURRIED = Duration.ofSeconds(10);
+    private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration LOW_SPACE_INTERVAL = Duration.ofSeconds(10);
+
+    /** Limits the rate of sweeps. Flushes can be frequent, and a sweep costs a few hundred metadata reads. */
+    private static final Duration MIN_SWEEP_INTERVAL = Duration.ofSeconds(10);
 
     private final GcConfig config;
     private final TieredEntryStore store;
-    private final TombstoneSweep sweep;
-    private final AbsenceScan scan;
+    private final TombstoneSweep tombstoneSweep;
+    private final AbsenceScan absenceScan;
     private final Loop loop;
     private final GcMetrics metrics;
-
-    private BooleanSupplier permitted = () -> true;
-    private long sweptNanos; // when the last look began
-    private boolean swept;
-    private long scannedNanos; // when the last scan for ledgers that are merely missing began
-    private boolean scanDue = true; // whatever the time
-    private boolean hurried;
+    private final PeriodicTask sweeps;
+    private final PeriodicTask rounds;
+    private BooleanSupplier deletionAllowed = () -> true;
+    private Deadline nextSweep;
+    private Deadline nextScan;
+    private boolean started;
+    private boolean lowOnSpace;
     private boolean suspended;
-    private boolean running; // a round
-    private boolean again;
-    private boolean closed;
-    private Loop.@Nullable Timer nextSweep;
-    private Loop.@Nullable Timer nextRound;
-
-    /** Without meters that anybody reads. */
-    public GarbageCollection(
-            GcConfig config,
-            TieredEntryStore store,
-            Tombstones tombstones,
-            LedgerMetadataStore records,
-            LocalLedgers ledgers,
-            Loop loop) {
-        this(config, store, tombstones, records, ledgers, loop, new Metrics());
-    }
 
     public GarbageCollection(
             GcConfig config,
             TieredEntryStore store,
             Tombstones tombstones,
-            LedgerMetadataStore records,
+            LedgerMetadataStore metadataStore,
             LocalLedgers ledgers,
             Loop loop,
             Metrics metrics) {
         this.config = config;
         this.store = store;
-        this.sweep = new TombstoneSweep(tombstones, records, ledgers, this::mayDelete, loop);
-        this.scan = new AbsenceScan(store, records, ledgers, config.absenceConfirmation(), this::mayDelete, loop);
+        this.tombstoneSweep = new TombstoneSweep(tombstones, metadataStore, ledgers, this::mayDelete, loop);
+        this.absenceScan =
+                new AbsenceScan(store, metadataStore, ledgers, config.absenceConfirmation(), this::mayDelete, loop);
         this.loop = loop;
         this.metrics = new GcMetrics(metrics);
+        this.sweeps = new PeriodicTask(loop, "the search for deleted ledgers", SWEEP_INTERVAL, this::sweep);
+        this.rounds = new PeriodicTask(
+                loop, "garbage collection", () -> lowOnSpace ? LOW_SPACE_INTERVAL : config.every(), this::runRound);
+        this.nextSweep = Deadline.after(loop.clock(), Duration.ZERO);
+        this.nextScan = nextSweep;
     }
 
     /** Deletes ledgers only while {@code watch} permits it. Entry logs are compacted regardless. */
     public void obey(RestoreWatch watch) {
-        permitted = watch::permitsDeletion;
-        watch.onStopOrResume(sweep::forgetVersions);
+        deletionAllowed = watch::permitsDeletion;
+        watch.onStopOrResume(tombstoneSweep::forgetVersions);
     }
 
-    private boolean mayDelete() {
-        return permitted.getAsBoolean();
-    }
-
-    /** Begins. The first look comes soon: there may be deletions that nobody heard of while the bookie was down. */
+    /** Starts the periodic work. The first sweep also finds the ledgers that were deleted while the bookie was down. */
     public void start() {
-        store.beforeFlush(caller -> {
-            Promise<Void> heard = caller.promise();
-            loop.execute(() -> heard.follow(closed || sweptJustNow() ? loop.completed(null) : sweep()));
-            return heard;
-        });
-        sweepLater();
-        roundLater();
+        started = true;
+        store.beforeFlush(flushLoop -> flushLoop.adopt(Async.on(loop, this::sweepIfDue)));
+        sweeps.start(SWEEP_INTERVAL);
+        rounds.start(lowOnSpace ? LOW_SPACE_INTERVAL : config.every());
     }
 
     public void close() {
-        closed = true;
-        sweep.close();
-        for (Loop.Timer timer : new Loop.@Nullable Timer[] {nextSweep, nextRound}) {
-            if (timer != null) {
-                timer.cancel();
-            }
-        }
+        sweeps.close();
+        rounds.close();
     }
 
-    /** Says whether room is short: then rounds come one after the other. */
-    public void hurry(boolean on) {
-        if (on != hurried && !closed) {
-            hurried = on;
-            if (on) {
-                roundNow();
-            }
+    /** Sets whether disk space is low. Rounds then run more often and compact more entry logs. */
+    public void hurry(boolean low) {
+        if (low && !lowOnSpace && started) {
+            rounds.trigger();
         }
+        lowOnSpace = low;
     }
 
-    /** Begins a round at once, or another one after that which is under way. */
+    /** Requests a round that includes an absence scan. It starts now, or when the current round has finished. */
     public void collect() {
-        scanDue = true;
-        roundNow();
-    }
-
-    private void roundNow() {
-        if (running) {
-            again = true;
-        } else if (nextRound != null) {
-            nextRound.cancel();
-            round();
+        nextScan = Deadline.after(loop.clock(), Duration.ZERO);
+        if (started) {
+            rounds.trigger();
         }
     }
 
-    /** Frees nothing more until it is told to go on; what is deleted in memory is still never written. */
+    /** Suspends or resumes the rounds. Sweeps continue, so flushes still skip the entries of deleted ledgers. */
     public void suspend(boolean on) {
         suspended = on;
         if (on) {
@@ -137,73 +116,56 @@ public final class GarbageCollection {
         }
     }
 
-    private void sweepLater() {
-        if (!closed) {
-            nextSweep = loop.schedule(
-                    SWEEP.toNanos(), () -> Futures.whenDone(sweep(), loop, (done, failure) -> sweepLater()));
+    private boolean mayDelete() {
+        return !rounds.isClosed() && deletionAllowed.getAsBoolean();
+    }
+
+    private Promise<Void> runRound() {
+        if (suspended) {
+            return loop.completed(null);
         }
+        long startNanos = loop.clock().nanos();
+        boolean aggressive = lowOnSpace;
+        return sweepIfDue()
+                .thenCompose(swept -> scanIfDue())
+                .exceptionally(failure -> {
+                    LOG.info(
+                            "cannot search for deleted ledgers, will retry: {}",
+                            Futures.cause(failure).getMessage());
+                    return null;
+                })
+                .thenCompose(scanned -> rounds.isClosed() ? loop.completed(null) : compact(aggressive, startNanos));
+    }
+
+    private Promise<Void> sweepIfDue() {
+        return nextSweep.expired(loop.clock()) ? sweep() : loop.completed(null);
     }
 
     private Promise<Void> sweep() {
-        sweptNanos = loop.clock().nanos();
-        swept = true;
-        return sweep.run();
+        nextSweep = Deadline.after(loop.clock(), MIN_SWEEP_INTERVAL);
+        return tombstoneSweep.run();
     }
 
-    /** Flushes may follow each other quickly, and a look costs some hundred small reads. */
-    private boolean sweptJustNow() {
-        return swept && loop.clock().nanos() - sweptNanos < SWEEP_REST.toNanos();
-    }
-
-    private Promise<Void> scan() {
-        long now = loop.clock().nanos();
-        if (!mayDelete() || (!scanDue && now - scannedNanos < config.every().toNanos())) {
+    private Promise<Void> scanIfDue() {
+        if (!mayDelete() || !nextScan.expired(loop.clock())) {
             return loop.completed(null);
         }
-        scanDue = false;
-        scannedNanos = now;
-        return scan.run();
+        nextScan = Deadline.after(loop.clock(), config.every());
+        return absenceScan.run();
     }
 
-    private void roundLater() {
-        running = false;
-        if (!closed) {
-            Duration wait = again ? Duration.ZERO : hurried ? WAIT_HURRIED : config.every();
-            again = false;
-            nextRound = loop.schedule(wait.toNanos(), this::round);
-        }
-    }
-
-    /** What fails now is tried again in the next round. */
-    private void round() {
-        nextRound = null;
-        if (suspended || closed) {
-            roundLater();
-            return;
-        }
-        running = true;
-        long begun = loop.clock().nanos();
-        boolean shortOfRoom = hurried;
-        Promise<Void> heard = sweptJustNow() ? loop.completed(null) : sweep();
-        Futures.whenDone(heard.thenCompose(all -> scan()), loop, (done, unlisted) -> {
-            if (unlisted != null) {
-                LOG.info("deleted ledgers could not be looked for, trying again later: {}", unlisted.getMessage());
+    private Promise<Void> compact(boolean aggressive, long roundStartNanos) {
+        return store.compact(aggressive, loop).handle((freedBytes, failure) -> {
+            metrics.rounds.record(loop.clock().nanos() - roundStartNanos);
+            if (failure != null) {
+                metrics.failures.increment();
+                LOG.warn(
+                        "cannot free the disk space of deleted ledgers, will retry: {}",
+                        Futures.cause(failure).getMessage());
+            } else if (freedBytes > 0) {
+                LOG.info("freed {} bytes of deleted ledgers", freedBytes);
             }
-            if (closed) {
-                return;
-            }
-            Futures.whenDone(store.compact(shortOfRoom, loop), loop, (freed, failure) -> {
-                metrics.rounds.record(loop.clock().nanos() - begun);
-                if (failure != null) {
-                    metrics.failures.increment();
-                    LOG.warn(
-                            "the room of deleted ledgers is not free yet, trying again later: {}",
-                            failure.getMessage());
-                } else if (freed > 0) {
-                    LOG.info("{} bytes of deleted ledgers were freed", freed);
-                }
-                roundLater();
-            });
+            return null;
         });
     }
 }

@@ -1,6 +1,6 @@
 package io.daybook.bookie.gc;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerId;
@@ -8,152 +8,132 @@ import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.Tombstones;
 import io.daybook.ledger.protocol.Status;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the ledgers of this bookie of their deletion: looks at all slices of the tombstones, and reads those that have changed since the last look (R65).
+ * Deletes the ledgers of this bookie that have a tombstone (R65). The tombstones in the metadata store are grouped into
+ * slices. A sweep reads the version of every slice, and lists only the slices that have changed since the last sweep.
  *
- * <p>A few slices, and one ledger of each, at a time, so that many deletions take long instead of much. Belongs to its loop.
+ * <p>A sweep works on a few slices concurrently, and on one ledger of each slice at a time. A large number of deletions
+ * therefore makes the sweep take longer, but does not increase the load.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class TombstoneSweep {
     private static final Logger LOG = LoggerFactory.getLogger(TombstoneSweep.class);
-    private static final int UNDER_WAY_MAX = 16; // slices
+    private static final int PARALLELISM = 16;
+    private static final List<Integer> SLICES =
+            IntStream.range(0, Tombstones.SLICES).boxed().toList();
 
     private final Tombstones tombstones;
-    private final LedgerMetadataStore records;
+    private final LedgerMetadataStore metadataStore;
     private final LocalLedgers ledgers;
-    private final BooleanSupplier permitted;
+    private final BooleanSupplier deletionAllowed;
     private final Loop loop;
     private final DeletionLog log = new DeletionLog("a client deleted them");
-    private final int[] seen = new int[Tombstones.SLICES]; // version when a slice was last read
 
-    private @Nullable Promise<Void> running;
-    private int next; // slice
-    private int underWay;
-    private boolean closed;
+    /** The version of each slice when it was last processed completely, or -1. */
+    private final int[] processedVersions = new int[Tombstones.SLICES];
+
+    private @Nullable Promise<Void> currentSweep;
 
     TombstoneSweep(
             Tombstones tombstones,
-            LedgerMetadataStore records,
+            LedgerMetadataStore metadataStore,
             LocalLedgers ledgers,
-            BooleanSupplier permitted,
+            BooleanSupplier deletionAllowed,
             Loop loop) {
-        this.permitted = permitted;
         this.tombstones = tombstones;
-        this.records = records;
+        this.metadataStore = metadataStore;
         this.ledgers = ledgers;
+        this.deletionAllowed = deletionAllowed;
         this.loop = loop;
-        Arrays.fill(seen, -1);
+        forgetVersions();
     }
 
-    /** Looks once; completes when every ledger found knows, or cannot be told now. A second call joins the first. */
+    /**
+     * Starts a sweep, or joins the sweep in progress. A slice or ledger that cannot be processed now is left for the
+     * next sweep, and does not fail the returned promise.
+     */
     Promise<Void> run() {
-        Promise<Void> already = running;
-        if (already != null) {
-            return already;
+        if (currentSweep == null || currentSweep.isDone()) {
+            currentSweep = Async.forEachWhile(loop, SLICES, PARALLELISM, deletionAllowed, this::sweepSlice)
+                    .thenRun(log::endRound);
         }
-        Promise<Void> started = loop.promise();
-        running = started;
-        next = 0;
-        go(started);
-        return started;
+        return currentSweep;
     }
 
-    /** Makes the next look read all slices: their versions repeat after the metadata was restored. */
+    /** Makes the next sweep list all slices. Versions can repeat after the metadata was restored from a backup. */
     void forgetVersions() {
-        Arrays.fill(seen, -1);
+        Arrays.fill(processedVersions, -1);
     }
 
-    void close() {
-        closed = true;
+    private Promise<Void> sweepSlice(int slice) {
+        return tombstones
+                .version(slice, loop)
+                .thenCompose(version ->
+                        version == processedVersions[slice] ? loop.<Void>completed(null) : processSlice(slice, version))
+                .exceptionally(failure -> {
+                    LOG.debug("cannot read the tombstones of slice {}, will retry", slice, failure);
+                    return null;
+                });
     }
 
-    private void go(Promise<Void> run) {
-        while (underWay < UNDER_WAY_MAX && next < Tombstones.SLICES && !closed && permitted.getAsBoolean()) {
-            underWay++;
-            look(next++, run);
-        }
-        if (underWay == 0) {
-            running = null;
-            log.endRound();
-            run.complete(null);
-        }
-    }
-
-    private void done(Promise<Void> run) {
-        underWay--;
-        go(run);
-    }
-
-    private void look(int slice, Promise<Void> run) {
-        Futures.whenDone(tombstones.version(slice, loop), loop, (version, failure) -> {
-            if (version == null || version == seen[slice]) {
-                done(run); // nothing new, or nobody answers: the next look asks again
-                return;
-            }
-            Futures.whenDone(tombstones.ids(slice, loop), loop, (ids, unanswered) -> {
-                if (ids == null) {
-                    done(run);
-                } else {
-                    mark(ids, 0, true, all -> {
-                        if (all) {
-                            seen[slice] = version;
-                        }
-                        done(run);
-                    });
-                }
-            });
-        });
-    }
-
-    private void mark(long[] ids, int index, boolean all, Consumer<Boolean> marked) {
-        if (closed || index == ids.length) {
-            marked.accept(all && !closed);
-            return;
-        }
-        long id = ids[index];
-        Consumer<Boolean> following = done -> mark(ids, index + 1, all && done, marked);
-        ledgers.present(
-                id,
-                found -> loop.execute(() -> {
-                    if (found == Status.NO_SUCH_LEDGER) {
-                        following.accept(true);
-                    } else {
-                        markUnlessMadeAnew(id, following);
+    private Promise<Void> processSlice(int slice, int version) {
+        return tombstones
+                .ids(slice, loop)
+                .thenCompose(ids -> Async.map(loop, Arrays.stream(ids).boxed().toList(), 1, this::processTombstone))
+                .thenAccept(processed -> {
+                    if (!processed.contains(false)) {
+                        processedVersions[slice] = version;
                     }
-                }));
+                });
     }
 
-    /** A tombstone is of one ledger, not of its number: ids begin anew with the cluster, and stock clients may choose one again. */
-    private void markUnlessMadeAnew(long id, Consumer<Boolean> next) {
-        Futures.whenDone(records.readLinearizable(new LedgerId(id), loop), loop, (record, failure) -> {
-            if (record != null) {
-                next.accept(true);
-            } else if (failure != null) {
-                LOG.warn("the deletion of a ledger could not be looked up, trying again later ledger={}", id, failure);
-                next.accept(false);
-            } else if (!permitted.getAsBoolean()) {
-                next.accept(false);
-            } else {
-                ledgers.markDeleted(
-                        id,
-                        status -> loop.execute(() -> {
-                            boolean done = status == Status.OK || status == Status.NO_SUCH_LEDGER;
-                            if (status == Status.OK) {
-                                log.deleted(id);
-                            } else if (!done) {
-                                LOG.warn(
-                                        "the deletion of a ledger could not be noted, trying again later ledger={} answer={}",
-                                        id,
-                                        status);
-                            }
-                            next.accept(done);
-                        }));
+    /** Completes with false if the next sweep has to process the tombstone again. */
+    private Promise<Boolean> processTombstone(long id) {
+        if (!deletionAllowed.getAsBoolean()) {
+            return loop.completed(false);
+        }
+        Promise<Status> present = loop.promise();
+        ledgers.present(id, present::complete);
+        return present.thenCompose(
+                status -> status == Status.NO_SUCH_LEDGER ? loop.completed(true) : deleteUnlessRecreated(id));
+    }
+
+    /**
+     * Checks the metadata first, because a newer ledger may have the id of the deleted one. Ids restart when a cluster
+     * is initialized again, and BookKeeper clients can choose their own ids.
+     */
+    private Promise<Boolean> deleteUnlessRecreated(long id) {
+        return metadataStore
+                .readLinearizable(new LedgerId(id), loop)
+                .thenCompose(metadata -> metadata == null ? delete(id) : loop.completed(true))
+                .exceptionally(failure -> {
+                    LOG.warn("cannot check whether a ledger was deleted, will retry: ledger={}", id, failure);
+                    return false;
+                });
+    }
+
+    private Promise<Boolean> delete(long id) {
+        if (!deletionAllowed.getAsBoolean()) {
+            return loop.completed(false);
+        }
+        Promise<Status> deleted = loop.promise();
+        ledgers.markDeleted(id, deleted::complete);
+        return deleted.thenApply(status -> {
+            if (status == Status.OK) {
+                log.deleted(id);
+            } else if (status != Status.NO_SUCH_LEDGER) {
+                LOG.warn("cannot mark a ledger as deleted, will retry: ledger={} status={}", id, status);
+                return false;
             }
+            return true;
         });
     }
 }
