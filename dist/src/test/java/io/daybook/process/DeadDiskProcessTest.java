@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/operations.md tells of a dead disk, with a bookie of two storage directories. */
+/** What docs/repair.md tells of a dead disk, with a bookie of two storage directories. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("long")
 class DeadDiskProcessTest {
@@ -162,7 +162,7 @@ class DeadDiskProcessTest {
     }
 
     private static List<String> documented(Path config) throws Exception {
-        Path page = Path.of("docs/operations.md");
+        Path page = Path.of("docs/repair.md");
         String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
         Matcher command = Pattern.compile("## When a disk dies.*?\n {4}\\./daybook ([^\n]+)\n", Pattern.DOTALL)
                 .matcher(text);
