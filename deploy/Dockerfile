@@ -1,7 +1,7 @@
 # ./daybook package && docker build -t daybook -f deploy/Dockerfile dist/target/packages
 FROM eclipse-temurin:17-jre
 
-# The chart and compose.yaml know this number, too.
+# The Helm chart and compose.yaml use the same user id.
 RUN useradd --system --uid 10001 --create-home --home-dir /var/lib/daybook daybook
 ADD daybook-*.tar.gz /opt/
 RUN ln -s /opt/daybook-*/bin/daybook /usr/local/bin/daybook

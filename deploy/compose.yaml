@@ -1,5 +1,5 @@
-# A cluster on one machine, to try: ./daybook package && docker compose -f deploy/compose.yaml up
-# The proxy is at http://127.0.0.1:3180; nothing else can be reached from outside.
+# A trial cluster on one machine: ./daybook package && docker compose -f deploy/compose.yaml up
+# Only the proxy is published, at http://127.0.0.1:3180.
 
 x-daybook: &daybook
   image: daybook

@@ -1,10 +1,11 @@
-# Read by ./daybook in the source tree: builds the program when it is stale, and says in $jars where it is. Commands that need the sources end here:
+# Sourced by ./daybook in the source tree. Rebuilds the program if it is out of date and sets $jars to its directory.
+# Also implements the commands that need the sources:
 #
 #   ./daybook test [--all]       the tests; --all adds the long, external and benchmark tests
-#   ./daybook package            archive, Debian package and Maven repository
-#   ./daybook bench micro …      the hot paths one by one; takes the options of JMH, such as -prof gc and the name of a class
+#   ./daybook package            archive, Debian package, Maven repository and Javadoc
+#   ./daybook bench micro …      the JMH microbenchmarks; takes JMH options, such as -prof gc, and a class name
 #
-# DAYBOOK_MAVEN_OPTS  more options for the build, such as -o
+# DAYBOOK_MAVEN_OPTS  additional Maven options, such as -o
 # shellcheck shell=sh disable=SC2154
 
 app=$root/dist/target/app
@@ -15,7 +16,7 @@ find_maven() {
     mkdir -p "$app" 2>/dev/null
     for each in "$app" "$app/lock"; do
         [ -w "$each" ] || { [ "$each" != "$app" ] && [ ! -e "$each" ]; } ||
-            fail "building needs to write to $each, which this user may not; build as its owner, or remove it."
+            fail "the build cannot write to $each; build as its owner, or remove it."
     done
     JAVA_HOME=$home
     export JAVA_HOME
@@ -29,9 +30,9 @@ find_maven() {
     fi
 }
 
-# True when something that goes into the program is newer than the last build. Folders count too: that shows deletions.
-# The stamp's time is that at which sources were read; it says in which folder the jars are, by name alone, so
-# that a checkout can be moved or copied with what was built in it.
+# Succeeds if a source of the program is newer than the last build. Directories are compared too, to detect deleted
+# files. The stamp file has the start time of that build. It contains the relative name of the directory with the jars,
+# so that a built checkout can be moved or copied.
 stale() {
     lib=
     [ ! -f "$stamp" ] || read -r lib <"$stamp"
@@ -46,13 +47,14 @@ stale() {
     [ -n "$changed" ]
 }
 
-# One build at a time. With flock the kernel frees the lock, however its holder ends; without, the holder's pid tells.
+# Allows one build at a time. The kernel releases an flock when its holder exits. Without flock, a lock directory
+# records the holder's pid.
 lock() {
     mkdir -p "$app"
     if command -v flock >/dev/null 2>&1; then
         exec 9>"$app/lock"
         flock -n 9 && return
-        say "waiting for another build of Daybook to end …"
+        say "waiting for another build of Daybook to finish …"
         flock 9
         return
     fi
@@ -63,7 +65,7 @@ lock() {
             mv "$app/lock.d" "$app/lock.dead.$$" 2>/dev/null && rm -rf "$app/lock.dead.$$"
             continue
         fi
-        [ -n "$waited" ] || say "waiting for another build of Daybook to end …"
+        [ -n "$waited" ] || say "waiting for another build of Daybook to finish …"
         waited=yes
         sleep 1
     done
@@ -85,27 +87,27 @@ build() {
     if [ -f "$stamp" ]; then why="sources changed"; else why="first use"; fi
     say "building Daybook ($why) …"
     log=$app/build.log
-    # Each build has a folder of its own, so that a Daybook which runs meanwhile keeps the jars it started with.
+    # Each build gets a new directory, so that a running process keeps the jars that it started with.
     lib=lib.$(date +%Y%m%d%H%M%S).$$
     printf '%s\n' "$lib" >"$app/stamp.new"
     stage=$root/dist/target/quick/stage
     rm -rf "$stage"
-    # shellcheck disable=SC2086 # options are words
+    # shellcheck disable=SC2086 # the options are split into words on purpose
     if ! (cd "$root" && mvn -q -B -DskipTests -Dquick ${DAYBOOK_MAVEN_OPTS:-} -pl dist -am package) >"$log" 2>&1 </dev/null; then
-        # Maven's last lines are advice about Maven; the first errors say what is wrong.
+        # The first errors show the cause. Maven's last lines are generic advice.
         if grep -q '^\[ERROR\]' "$log"; then grep '^\[ERROR\]' "$log" | head -n 20 >&2; else tail -n 20 "$log" >&2; fi
-        fail "the build failed; its whole log is $log"
+        fail "the build failed; the full log is $log"
     fi
     mv "$stage/lib" "$app/$lib" || fail "cannot move $stage/lib to $app/$lib."
     mv "$app/stamp.new" "$stamp"
-    # The two latest stay.
+    # Keep the two latest builds.
     ls -d "$app"/lib.* | sort -r | sed 1,2d | while IFS= read -r old; do rm -rf "$old"; done
-    keep_classes
+    archive_classes
 }
 
-# Reading its classes is most of what a start costs. Java takes them from an archive of an earlier run, as long as it is the same Java and the same jars in the
-# same place; else it starts without, and says nothing.
-keep_classes() {
+# Creates a class data sharing (CDS) archive, because class loading dominates startup time. The JVM silently ignores the
+# archive if the Java version or the jars have changed.
+archive_classes() {
     jars=$app/$lib
     class_path
     archive=$jars/classes.jsa
@@ -128,7 +130,7 @@ run_tests() {
                 exit 0
                 ;;
             *)
-                say "test knows no option $option; it takes --all."
+                say "unknown option $option for test; the only option is --all."
                 exit 2
                 ;;
         esac
@@ -147,7 +149,7 @@ run_tests() {
     exit $code
 }
 
-# The small benchmarks are among the tests: nothing of them is in the program.
+# The microbenchmarks and JMH are not part of the program, so they are built separately.
 run_micro() {
     find_maven
     lock
@@ -158,29 +160,29 @@ run_micro() {
     # shellcheck disable=SC2086
     if ! (cd "$root" && mvn -q -B -DskipTests -Dquick -Pmicro ${DAYBOOK_MAVEN_OPTS:-} -pl benchmarks/micro -am package) >"$log" 2>&1 </dev/null; then
         grep '^\[ERROR\]' "$log" | head -n 20 >&2
-        fail "the build failed; its whole log is $log"
+        fail "the build failed; the full log is $log"
     fi
     unlock
     exec "$java" -cp "$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
 }
 
-# A build of its own: packages run on every platform, and nobody else needs sources and Javadoc as jars.
+# A separate build, because packages include native libraries for all platforms, sources and Javadoc.
 make_packages() {
     case ${1:-} in
         "") ;;
         -h | --help)
             echo "Usage: daybook package"
-            echo "Makes an archive, a Debian package and a Maven repository of Daybook, and prints where they are."
+            echo "Builds an archive, a Debian package, a Maven repository and the Javadoc, and prints their directory."
             exit 0
             ;;
         *)
-            say "package knows no option $1."
+            say "unknown option $1 for package, which has no options."
             exit 2
             ;;
     esac
     find_maven
     lock
-    say "building the packages; this takes some minutes …"
+    say "building the packages; this takes a few minutes …"
     log=$app/package.log
     packages=$root/dist/target/packages
     rm -rf "$packages" "$root/dist/target/quick/stage"
@@ -188,7 +190,7 @@ make_packages() {
     if ! (cd "$root" && mvn -q -B -DskipTests -Dquick -Dpackages -Drocksdb.classifier= -Dmaven.install.skip "-DaltDeploymentRepository=daybook::file://$packages/repository" \
         ${DAYBOOK_MAVEN_OPTS:-} deploy) >"$log" 2>&1 </dev/null; then
         grep '^\[ERROR\]' "$log" | head -n 20 >&2
-        fail "the packages cannot be built; the whole log is $log"
+        fail "the packages cannot be built; the full log is $log"
     fi
     unlock
     echo "$packages"
@@ -210,7 +212,7 @@ if [ "${1:-}" = bench ] && [ "${2:-}" = micro ]; then
     run_micro "$@"
 fi
 
-# The stock release that `bench compare` runs beside Daybook: jars in a folder, never on our class path.
+# Downloads the BookKeeper release for `bench compare`. Its jars must never be on Daybook's class path.
 fetch_stock() {
     ls "$root"/bookie/target/stock-lib/bookkeeper-server-*.jar >/dev/null 2>&1 && return
     find_maven
@@ -220,7 +222,7 @@ fetch_stock() {
     # shellcheck disable=SC2086
     if ! (cd "$root" && mvn -q -B -Dquick -DskipTests=false ${DAYBOOK_MAVEN_OPTS:-} -pl bookie dependency:copy@stock-release) >"$log" 2>&1 </dev/null; then
         grep '^\[ERROR\]' "$log" | head -n 5 >&2
-        fail "the stock release cannot be fetched; the whole log is $log. Name one that is there with --stock-class-path."
+        fail "the stock release cannot be fetched; the full log is $log. Use --stock-class-path to name a local copy."
     fi
     unlock
 }
@@ -234,8 +236,8 @@ fi
 
 if stale; then
     if [ -n "$lib" ] && [ -d "$app/$lib" ] && ! why=$(find_maven 2>&1); then
-        # such as an image that the checkout was copied into
-        say "the program is older than its sources and runs as it is: ${why#daybook: }"
+        # Maven is unavailable, for example in a container image that the checkout was copied into.
+        say "the program is older than its sources but cannot be rebuilt: ${why#daybook: }"
     else
         find_maven
         lock

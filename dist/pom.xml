@@ -231,6 +231,12 @@
                       <linkTarget>../share/daybook/bin/daybook</linkTarget>
                     </data>
                     <data>
+                      <!-- The launcher reads its JVM options from here -->
+                      <type>link</type>
+                      <linkName>/usr/share/daybook/conf</linkName>
+                      <linkTarget>/etc/daybook</linkTarget>
+                    </data>
+                    <data>
                       <src>${packages.archive}</src>
                       <type>archive</type>
                       <includes>*/conf/*</includes>

@@ -1,35 +1,35 @@
-# A bookie: daybook bookie start --config bookie.yaml
+# Bookie configuration: daybook bookie start --config bookie.yaml
 #
-# Lines that begin with # and no blank are settings with their defaults, or with an example. What each costs: docs/configuration.md.
-# What is in force, and from where: daybook config show bookie.yaml
+# Commented settings (no space after the #) show their default or an example. Reference: docs/configuration.md.
+# To see the effective values and their sources: daybook config show bookie.yaml
 
-# Caches and queues, outside the Java heap. As much again may be heap, and the rest of the machine serves as page cache.
+# Off-heap memory for caches and queues. Allow as much again for the heap, and leave the rest to the page cache.
 #memory: 256MiB
 
 metadata:
-  # The ZooKeeper of the cluster; several servers are separated by ";".
+  # The address of the cluster's ZooKeeper ensemble. Separate servers with ";".
   uri: zk+hierarchical://127.0.0.1:2181/ledgers
 
 bookie:
-  # Journal and entries, unless the lines below give them disks of their own.
+  # The directory for journal and storage, unless they have their own directories below.
   folder: /var/lib/daybook/bookie
 
-  # Where it listens. An address that other machines reach wants TLS, or has to be allowed: docs/security.md.
+  # The listen address. A non-loopback address requires TLS or unsafe-plaintext; see docs/security.md.
   #bind: 127.0.0.1
   #unsafe-plaintext: false
   #port: 3181
 
-  # The host that clients are told, where it is not the one above.
+  # The host name that clients connect to, if it differs from the listen address.
   #advertised: bookie1.example.com
 
-  # Entries are acknowledged once they are here: a small, fast disk of its own.
+  # Entries are acknowledged once they are synced to the journal. Use a small, fast, dedicated disk.
   #journal: {directory: /disk1/journal}
 
-  # Where entries live: the large disks.
+  # The directories for entry logs. Use large disks.
   #storage: {directories: [/disk2/data, /disk3/data]}
 
-  # What fails together, so that clients can spread copies.
+  # The failure domains of this bookie. Clients use them to spread replicas.
   #labels: zone=a, rack=r1
 
-  # Health, metrics and orders over HTTP; port 0: any free one.
+  # The HTTP port for health checks, metrics and admin commands. Port 0 picks a free port.
   #admin: {port: 8080, bind: 127.0.0.1}

@@ -1,24 +1,24 @@
-# A proxy, which serves streams over HTTP and gRPC: daybook proxy start --config proxy.yaml
+# Proxy configuration: daybook proxy start --config proxy.yaml
 #
-# Lines that begin with # and no blank are settings with their defaults, or with an example. What each costs: docs/configuration.md.
-# What is in force, and from where: daybook config show proxy.yaml
+# Commented settings (no space after the #) show their default or an example. Reference: docs/configuration.md.
+# To see the effective values and their sources: daybook config show proxy.yaml
 
 metadata:
-  # The ZooKeeper of the cluster; several servers are separated by ";".
+  # The address of the cluster's ZooKeeper ensemble. Separate servers with ";".
   uri: zk+hierarchical://127.0.0.1:2181/ledgers
 
 proxy:
-  # Where it listens. An address that other machines reach has to be allowed.
+  # The listen address. Before you use a non-loopback address, read docs/proxy-access.md.
   #bind: 127.0.0.1
   #unsafe-plaintext: false
   #port: 3180
 
-  # The host under which other proxies find this one, where it is not the one above.
+  # The host name that other proxies connect to, if it differs from the listen address.
   #advertised: proxy1.example.com
 
-  # Bytes per second for each caller, which is an address; 0B: no limit.
+  # The rate limit for each caller, in bytes per second. 0B means no limit.
   #caller-rate: 0B
 
 client:
-  # How the ledgers of streams are spread over the cluster, where bookies have labels.
+  # How ledgers are placed on bookies. Use the bookies' labels to spread replicas over racks or zones.
   #placement: {policy: random}

@@ -1,4 +1,5 @@
-# Alerts for which somebody should be woken: data has too few copies, or writers are kept waiting. Prometheus finds this file by `rule_files`, bookies by a job named `daybook`.
+# Alerts that need an operator: data is under-replicated, or writes are delayed. List this file in `rule_files`, and
+# scrape the bookies in a job named `daybook`.
 groups:
   - name: daybook
     rules:
@@ -6,14 +7,14 @@ groups:
         expr: count(up{job="daybook"} == 0) >= 2
         for: 1m
         annotations:
-          summary: "{{ $value }} bookies are down: with one more, entries with three copies may have none"
+          summary: "{{ $value }} bookies are down; if another fails, entries with three replicas may become unavailable"
           action: Start them, or bring their disks back. `daybook bookie list` names them.
 
       - alert: DaybookCopiesMissing
         expr: max(daybook_repair_marked_ledgers) > 0
         for: 1h
         annotations:
-          summary: "{{ $value }} ledgers have lacked copies for an hour"
+          summary: "{{ $value }} ledgers have been under-replicated for an hour"
           action: "`daybook cluster audit` tells what each waits for."
 
       - alert: DaybookCopiesAtRisk
@@ -27,34 +28,34 @@ groups:
         expr: sum(daybook_repair_auditor) == 0
         for: 15m
         annotations:
-          summary: No bookie looks for lost copies
+          summary: No auditor is running, so lost replicas are not detected
           action: See whether repair is switched off, with `daybook cluster audit`, and what the bookies log.
 
       - alert: DaybookDiskStalls
         expr: max by (instance) (daybook_journal_slow) == 1
         for: 5m
         annotations:
-          summary: The journal's disk of {{ $labels.instance }} has stalled again and again for 5 minutes
+          summary: The journal disk of {{ $labels.instance }} has stalled repeatedly for 5 minutes
           action: Look at that disk. `daybook bookie readonly` sends writers to other bookies.
 
       - alert: DaybookDeadDisk
         expr: max by (instance, directory) (daybook_directory_failed) == 1
         annotations:
-          summary: "{{ $labels.instance }} goes on without {{ $labels.directory }}, whose disk has failed"
+          summary: "{{ $labels.instance }} is running without {{ $labels.directory }}, whose disk has failed"
           action: Replace the disk, then restart the bookie with bookie.accept-data-loss.
 
       - alert: DaybookSlowDisk
         expr: max by (instance, journal) (daybook_journal_sync_recent_seconds{quantile="0.5"}) > 10 * scalar(quantile(0.5, daybook_journal_sync_recent_seconds{quantile="0.5"})) > 0.005
         for: 5m
         annotations:
-          summary: Syncs of journal {{ $labels.journal }} of {{ $labels.instance }} take ten times as long as those of most others
+          summary: Syncs of journal {{ $labels.journal }} on {{ $labels.instance }} take ten times as long as on most other journals
           action: Look at that disk. `daybook bookie readonly` sends writers to other bookies.
 
       - alert: DaybookNoRoom
         expr: daybook_flush_blocked == 1
         for: 1m
         annotations:
-          summary: "{{ $labels.instance }} has no room on its disk for what it has in memory"
+          summary: "{{ $labels.instance }} cannot flush its write cache because its disk is full"
           action: Make room there. The bookie goes on by itself.
 
       - alert: DaybookAppendsRefused

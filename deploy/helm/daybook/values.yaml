@@ -1,21 +1,21 @@
-# What deploy/Dockerfile builds.
+# The image built from deploy/Dockerfile.
 image: daybook:latest
 
-# The ZooKeeper of the cluster, such as zk+hierarchical://zookeeper:2181/ledgers. It has to be given.
+# Required: the cluster's metadata URI, such as zk+hierarchical://zookeeper:2181/ledgers.
 metadata: ""
 
 bookie:
   replicas: 3
-  # Size of each disk. The journal's is small and written all the time.
+  # Volume sizes. The journal volume is small and is written continuously.
   journal: 20Gi
   data: 200Gi
   journalClass: ""
   dataClass: ""
-  # Java takes a quarter of the memory as heap, and as much again for caches and queues.
+  # The JVM uses up to a quarter of the memory for the heap, and another quarter for caches and queues.
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 2Gi}
-  # More of the section `bookie` in docs/configuration.md
+  # Additional settings of the section `bookie`; see docs/configuration.md.
   settings: {}
 
 proxy:
@@ -23,12 +23,12 @@ proxy:
   resources:
     requests: {cpu: "1", memory: 1Gi}
     limits: {memory: 1Gi}
-  # More of the section `proxy` in docs/configuration.md
+  # Additional settings of the section `proxy`; see docs/configuration.md.
   settings: {}
 
-# Who may reach bookies and proxies, besides themselves: there is no authentication unless you set it up. Entries of `from` in a NetworkPolicy.
+# NetworkPolicy `from` entries for the clients of bookies and proxies. Authentication is off unless you configure it.
 clients:
   - podSelector: {}
-# Who may reach the admin ports, for /metrics and the console, besides themselves
+# NetworkPolicy `from` entries for the admin ports, which serve /metrics and the console.
 operators:
   - podSelector: {}

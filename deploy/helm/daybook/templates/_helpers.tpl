@@ -7,7 +7,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ required "set `metadata` to the address of your ZooKeeper, such as zk+hierarchical://zookeeper:2181/ledgers" .Values.metadata }}
 {{- end }}
 
-{{/* Nobody is root, nothing but the data and /tmp can be written. */}}
+{{/* Containers run as a non-root user. Only the data volumes and /tmp are writable. */}}
 {{- define "daybook.podSecurity" -}}
 runAsNonRoot: true
 runAsUser: 10001

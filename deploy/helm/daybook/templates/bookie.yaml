@@ -6,7 +6,7 @@ metadata:
   labels: {{- include "daybook.labels" . | nindent 4 }}
 spec:
   clusterIP: None
-  # Clients find bookies through the metadata store, also those that are not ready.
+  # Clients discover bookies through ZooKeeper, so the names of bookies that are not ready must resolve too.
   publishNotReadyAddresses: true
   selector: {{- include "daybook.labels" . | nindent 4 }}
     app.kubernetes.io/component: bookie
@@ -45,7 +45,7 @@ spec:
         checksum/settings: {{ include (print $.Template.BasePath "/settings.yaml") . | sha256sum }}
     spec:
       automountServiceAccountToken: false
-      # Else the address of the service arrives as DAYBOOK_PROXY_PORT, which is a setting.
+      # Otherwise Kubernetes sets DAYBOOK_PROXY_PORT to the service's address, which Daybook would read as a setting.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 90
       securityContext: {{- include "daybook.podSecurity" . | nindent 8 }}
@@ -77,7 +77,7 @@ spec:
           ports:
             - {name: bookie, containerPort: 3181}
             - {name: admin, containerPort: 8080}
-          # It is alive while it replays its journal, and ready once it is registered.
+          # A bookie is live during journal replay, and ready once it is registered.
           livenessProbe:
             httpGet: {path: /livez, port: admin}
             initialDelaySeconds: 20

@@ -17,7 +17,7 @@ spec:
       ports:
         - {port: bookie}
         - {port: http}
-    # Each console asks all bookies. An empty list would let everybody in.
+    # Each console queries all bookies. An empty list would allow all traffic.
     - from:
         - podSelector:
             matchLabels: {{- include "daybook.labels" . | nindent 14 }}

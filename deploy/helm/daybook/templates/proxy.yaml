@@ -28,7 +28,7 @@ spec:
         checksum/settings: {{ include (print $.Template.BasePath "/settings.yaml") . | sha256sum }}
     spec:
       automountServiceAccountToken: false
-      # Else the address of the service arrives as DAYBOOK_PROXY_PORT, which is a setting.
+      # Otherwise Kubernetes sets DAYBOOK_PROXY_PORT to the service's address, which Daybook would read as a setting.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 90
       securityContext: {{- include "daybook.podSecurity" . | nindent 8 }}
@@ -37,7 +37,7 @@ spec:
           image: {{ .Values.image }}
           args: [proxy, start, --config, /etc/daybook/proxy.yaml]
           env:
-            # Proxies send callers to each other, and a pod's name is not to be resolved.
+            # Proxies forward requests to each other by IP address, because pod names do not resolve.
             - name: DAYBOOK_PROXY_ADVERTISED
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
           ports:

@@ -46,6 +46,7 @@ final class DaybookProcess implements AutoCloseable {
         if (!Files.exists(launcher)) {
             Files.createDirectories(launcher.getParent());
             Files.copy(Path.of("../daybook"), launcher); // tests run in their module's folder
+            LauncherTest.copyJvmOptions(home.resolveSibling("installed/conf"));
             LauncherTest.program(
                     Files.createDirectory(home.resolveSibling("installed/lib")).resolve("daybook-tests.jar"));
         }

@@ -40,7 +40,15 @@ class LauncherTest {
         for (String script : new String[] {"daybook", "dist/build.sh"}) {
             Files.copy(Path.of("..", script), checkout.resolve(script)); // tests run in their module's folder
         }
+        copyJvmOptions(checkout.resolve("deploy/conf"));
         program(jars.resolve("daybook-tests.jar"));
+    }
+
+    static void copyJvmOptions(Path conf) throws IOException {
+        Files.createDirectories(conf);
+        for (String file : new String[] {"jvm.options", "bookie.options"}) {
+            Files.copy(Path.of("../deploy/conf", file), conf.resolve(file));
+        }
     }
 
     /** Makes {@code jar} one that leads to the class path of the tests. */
@@ -118,6 +126,30 @@ class LauncherTest {
                 """);
 
         assertThat(ran.output()).contains("-Djdk.console=java.base ");
+    }
+
+    @Test
+    void appliesTheBookieOptionsUnlessTheUserChoosesAHeap() throws Exception {
+        Ran ran = run("""
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release
+                printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
+                export JAVA_HOME=$PWD/jdk
+                DAYBOOK_JAVA_OPTS= checkout/daybook bookie start
+                DAYBOOK_JAVA_OPTS=-Xmx1g checkout/daybook bookie start
+                """);
+
+        assertThat(ran.output().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("conf/jvm.options", "conf/bookie.options"),
+                        line -> assertThat(line).contains("conf/jvm.options").doesNotContain("bookie.options"));
+    }
+
+    @Test
+    void namesAMissingOptionsFile() throws Exception {
+        Ran ran = run("rm checkout/deploy/conf/jvm.options && exec checkout/daybook --version");
+
+        assertThat(ran.errors()).contains("conf/jvm.options", "restore").hasLineCount(1);
+        assertThat(ran.code()).isEqualTo(1);
     }
 
     @Test

@@ -28,6 +28,7 @@ class PackagedTest {
         Files.createDirectories(home.resolve("bin"));
         Files.createDirectories(home.resolve("lib"));
         Files.copy(ROOT.resolve("daybook"), home.resolve("bin/daybook"));
+        LauncherTest.copyJvmOptions(home.resolve("conf"));
         LauncherTest.program(home.resolve("lib/daybook-tests.jar"));
     }
 
