@@ -45,12 +45,12 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
 
-    <!-- Where a build puts its work. Quick builds have a folder of their own: were they to share one, the next full
-         build would find nothing left to compile, and so nothing to check. -->
+    <!-- The output directory. Quick builds have their own: otherwise the next full build would find nothing to
+         compile, and Error Prone would check nothing. -->
     <build.folder>target</build.folder>
 
     <!-- Client libraries -->
-    <netty.version>4.2.18.Final</netty.version><!-- 4.2.19 and 4.2.20 lack their natives -->
+    <netty.version>4.2.18.Final</netty.version><!-- 4.2.19 and 4.2.20 were published without native libraries -->
     <protobuf.version>4.36.2</protobuf.version>
     <zookeeper.version>3.9.5</zookeeper.version>
     <curator.version>5.9.0</curator.version>
@@ -95,7 +95,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
 
     <!-- Checks -->
-    <errorprone.version>2.42.0</errorprone.version><!-- 2.43 and later want JDK 21 -->
+    <errorprone.version>2.42.0</errorprone.version><!-- 2.43 and later need JDK 21 -->
     <!-- The advisory checks never fail a build and double the compile time, so they run only with -Dlong -->
     <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
     <nullaway.level>ERROR</nullaway.level>
@@ -109,12 +109,12 @@
     <dependency.plugin.version>3.9.0</dependency.plugin.version>
     <deploy.plugin.version>3.1.4</deploy.plugin.version>
     <enforcer.plugin.version>3.6.3</enforcer.plugin.version>
-    <flatten.plugin.version>1.8.0</flatten.plugin.version><!-- 1.9 wants Maven 3.9 -->
+    <flatten.plugin.version>1.8.0</flatten.plugin.version><!-- 1.9 needs Maven 3.9 -->
     <install.plugin.version>3.1.4</install.plugin.version>
     <jar.plugin.version>3.5.0</jar.plugin.version>
     <javadoc.plugin.version>3.12.0</javadoc.plugin.version>
     <jdeb.version>1.15</jdeb.version>
-    <license.plugin.version>2.7.1</license.plugin.version><!-- 2.9 wants Maven 3.9 -->
+    <license.plugin.version>2.7.1</license.plugin.version><!-- 2.9 needs Maven 3.9 -->
     <protobuf.plugin.version>3.10.3</protobuf.plugin.version>
     <resources.plugin.version>3.5.0</resources.plugin.version>
     <shade.plugin.version>3.6.2</shade.plugin.version>
@@ -283,11 +283,11 @@
         <artifactId>zookeeper</artifactId>
         <version>${zookeeper.version}</version>
         <exclusions>
-          <exclusion><!-- only for servers that ask an oracle for a majority -->
+          <exclusion><!-- only for ZooKeeper's oracle quorum -->
             <groupId>commons-io</groupId>
             <artifactId>*</artifactId>
           </exclusion>
-          <exclusion><!-- only for who reads its sources -->
+          <exclusion><!-- only source annotations -->
             <groupId>org.apache.yetus</groupId>
             <artifactId>*</artifactId>
           </exclusion>
@@ -752,7 +752,7 @@
 
   <profiles>
     <profile>
-      <!-- The rule: Error Prone and NullAway read every class as it is compiled. -Dquick leaves them out. -->
+      <!-- By default, Error Prone and NullAway check every class. -Dquick skips them. -->
       <id>checked</id>
       <activation>
         <property>
@@ -821,7 +821,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dlong, which `./daybook test` sets for all tests: no tag is excluded -->
+      <!-- -Dlong: runs the tests of all tags -->
       <id>long</id>
       <activation>
         <property>
@@ -839,7 +839,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dlong: decoders are fuzzed with Jazzer, which runs in processes of its own and is led by coverage -->
+      <!-- -Dlong: decoders are fuzzed with Jazzer, which is coverage-guided and runs in separate processes -->
       <id>fuzz</id>
       <activation>
         <property>
@@ -856,7 +856,7 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- -Dpackages, as `./daybook package` says: the artifacts get their sources and Javadoc, and dist makes its packages -->
+      <!-- -Dpackages (`./daybook package`): attaches sources and Javadoc to the artifacts -->
       <id>packages</id>
       <activation>
         <property>
@@ -902,7 +902,7 @@
       </build>
     </profile>
     <profile>
-      <!-- A fifth of the download. On a musl system say -Drocksdb.classifier=linux64-musl. -->
+      <!-- The platform jar is a fifth of the size. On a musl system, pass -Drocksdb.classifier=linux64-musl. -->
       <id>rocksdb-linux-x86_64</id>
       <activation>
         <os>

@@ -10,10 +10,10 @@
 
   <artifactId>daybook-admin</artifactId>
   <name>Daybook admin</name>
-  <description>The HTTP server with which servers are watched and operated</description>
+  <description>The admin HTTP server of bookies and proxies: health checks, metrics, admin API and console</description>
 
   <properties>
-    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
   </properties>
 
   <dependencies>
@@ -21,7 +21,7 @@
       <groupId>io.daybook</groupId>
       <artifactId>daybook-micrometer</artifactId>
     </dependency>
-    <dependency><!-- for io.daybook.admin.bookie; a proxy does without -->
+    <dependency><!-- only for io.daybook.admin.bookie; proxies do not need it -->
       <groupId>io.daybook</groupId>
       <artifactId>daybook-bookie</artifactId>
       <optional>true</optional>

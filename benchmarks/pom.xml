@@ -12,11 +12,11 @@
   <name>Daybook benchmarks</name>
   <description>The load generator and the comparisons behind the bench commands</description>
 
-  <properties><!-- no library: never published -->
+  <properties><!-- not a library, so it is not published -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
-    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
   </properties>
 
   <dependencies>
@@ -59,7 +59,7 @@
   <build>
     <resources>
       <resource>
-        <!-- Sources that are compiled where they run, against the stock release only: see io.daybook.benchmarks.compare -->
+        <!-- Sources that are compiled at run time against the BookKeeper release; see io.daybook.benchmarks.compare -->
         <directory>src/main/stock</directory>
       </resource>
     </resources>

@@ -11,7 +11,7 @@
   <artifactId>daybook-bom</artifactId>
   <packaging>pom</packaging>
   <name>Daybook versions</name>
-  <description>The libraries of one release, to be imported by programs that use them</description>
+  <description>The versions of Daybook's artifacts, for applications to import</description>
 
   <dependencyManagement>
     <dependencies>
@@ -95,7 +95,7 @@
 
   <profiles>
     <profile>
-      <!-- What is published has no parent: whoever imports it gets the versions of Daybook's own libraries, not those of all that Daybook is built with. -->
+      <!-- The published POM has no parent, so importing it manages only Daybook's own artifacts, not their dependencies. -->
       <id>packages</id>
       <activation>
         <property>

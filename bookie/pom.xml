@@ -40,7 +40,7 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
-    <dependency><!-- makes the certificates of tests -->
+    <dependency><!-- generates test certificates -->
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
       <scope>test</scope>
@@ -70,8 +70,8 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The stock release, for tests that run it in a process of its own. It must never get on our class path, so these are files in a
-             folder, not dependencies; what a client and a bookie do without is left out. -->
+        <!-- The BookKeeper release, which tests run in a separate process. It must never be on our class path, so the
+             jars are copied instead of declared as dependencies. Jars that its client and bookie do not need are omitted. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -131,7 +131,7 @@
                   <artifactId>commons-beanutils</artifactId>
                   <version>1.11.0</version>
                 </artifactItem>
-                <artifactItem><!-- its TLS does not load without -->
+                <artifactItem><!-- BookKeeper's TLS classes need it -->
                   <groupId>org.bouncycastle</groupId>
                   <artifactId>bcprov-jdk18on</artifactId>
                   <version>${bouncycastle.version}</version>

@@ -12,7 +12,7 @@
   <name>Daybook</name>
   <description>Packages the program, and holds the tests that cover the whole product</description>
 
-  <properties><!-- no library: never published -->
+  <properties><!-- not a library, so it is not published -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
@@ -107,7 +107,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Where the launcher lets Java look for them, so that no process unpacks its own, which a kill would leave behind -->
+            <!-- Unpacked once here. Otherwise each process would extract its own copies, and leave them behind when killed. -->
             <id>native-libraries</id>
             <goals>
               <goal>unpack-dependencies</goal>
@@ -130,7 +130,7 @@
 
   <profiles>
     <profile>
-      <!-- -Dpackages, as `./daybook package` says: everything that is shipped as one archive, and the Debian package made of that -->
+      <!-- -Dpackages (`./daybook package`): builds the Javadoc site, the archive, and the Debian package from the archive -->
       <id>packages</id>
       <activation>
         <property>
@@ -143,6 +143,95 @@
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <!-- One Javadoc site for the API. PackagedTest compares the list of sources with promises.txt. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>api-site</id>
+                <goals>
+                  <goal>javadoc-no-fork</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <skip>false</skip>
+                  <doctitle>Daybook ${project.version} API</doctitle>
+                  <windowtitle>Daybook API</windowtitle>
+                  <overview>${project.basedir}/src/packages/overview.html</overview>
+                  <use>false</use>
+                  <bottom>Licensed under the Apache License 2.0.</bottom>
+                  <detectOfflineLinks>false</detectOfflineLinks>
+                  <outputDirectory>${packages.folder}</outputDirectory>
+                  <sourcepath>
+                    ${project.basedir}/../ledger-core/base/src/main/java;
+                    ${project.basedir}/../ledger-core/src/main/java;
+                    ${project.basedir}/../bookie/src/main/java;
+                    ${project.basedir}/../stream-api/src/main/java;
+                    ${project.basedir}/../namespace/src/main/java;
+                    ${project.basedir}/../admin/src/main/java;
+                    ${project.basedir}/../micrometer/src/main/java;
+                    ${project.basedir}/../testkit/src/main/java;
+                    ${project.basedir}/../proxy/client/src/main/java;
+                  </sourcepath>
+                  <sourceFileIncludes>
+                    <sourceFileInclude>io/daybook/ledger/*.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/stream/*.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/namespace/*.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/proxy/*.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/testkit/*.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/micrometer/*.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/admin/AdminServer.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/admin/AdminToken.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/config/ConfigProblems.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/config/DataSize.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/error/Advice.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/error/DaybookException.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/metrics/Counter.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/metrics/Distribution.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/metrics/Gauge.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/metrics/LastMinute.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/metrics/Metrics.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/metrics/Timer.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/seam/HostPort.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/seam/MetaException.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/seam/TransportException.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/tls/TlsConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/tls/TlsException.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/tls/TlsMode.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/base/tls/TlsSettings.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/BookieException.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/access/AuthProvider.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/embedded/EmbeddedBookies.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/gc/GcConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/journal/JournalConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/repair/RepairConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/server/AdminConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/server/BookieConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/server/SecurityConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/bookie/storage/StorageConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/ledger/client/ClientConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/ledger/client/LedgerClients.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/ledger/metadata/Labels.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/ledger/metadata/MetadataUri.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/ledger/placement/PlacementConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/namespace/client/NamespaceConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/namespace/client/Namespaces.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/proxy/client/ProxyClientConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/stream/reader/ReaderConfig.java</sourceFileInclude>
+                    <sourceFileInclude>io/daybook/stream/writer/WriterConfig.java</sourceFileInclude>
+                  </sourceFileIncludes>
+                  <additionalDependencies>
+                    <additionalDependency>
+                      <groupId>org.junit.jupiter</groupId>
+                      <artifactId>junit-jupiter-api</artifactId>
+                      <version>${junit.version}</version>
+                    </additionalDependency>
+                  </additionalDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>license-maven-plugin</artifactId>
@@ -260,7 +349,7 @@
                     <data>
                       <src>${packages.archive}</src>
                       <type>archive</type>
-                      <includes>*/README.md,*/THIRD-PARTY.txt,*/docs/**,*/grafana/**,*/prometheus/**</includes>
+                      <includes>*/README.md,*/CONTRIBUTING.md,*/THIRD-PARTY.txt,*/docs/**,*/grafana/**,*/prometheus/**</includes>
                       <mapper>
                         <type>perm</type>
                         <strip>1</strip>

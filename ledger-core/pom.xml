@@ -10,7 +10,7 @@
 
   <artifactId>daybook-ledger-core</artifactId>
   <name>Daybook ledger core</name>
-  <description>Ledgers: the protocol, its wire formats and its metadata, for clients and bookies alike</description>
+  <description>The ledger client, and the wire protocol and metadata that it shares with bookies</description>
 
   <dependencies>
     <dependency>
@@ -37,7 +37,7 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-classes-epoll</artifactId>
     </dependency>
-    <dependency><!-- elsewhere the Java selector serves -->
+    <dependency><!-- other platforms use NIO -->
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
       <classifier>linux-x86_64</classifier>
@@ -64,7 +64,7 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency><!-- makes certificates, wrong ones too -->
+    <dependency><!-- generates valid and invalid test certificates -->
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
       <scope>test</scope>

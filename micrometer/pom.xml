@@ -10,10 +10,10 @@
 
   <artifactId>daybook-micrometer</artifactId>
   <name>Daybook for Micrometer</name>
-  <description>Shows the meters of clients and servers to any Micrometer registry</description>
+  <description>Binds Daybook's metrics to a Micrometer registry</description>
 
   <properties>
-    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
   </properties>
 
   <dependencies>

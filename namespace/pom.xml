@@ -10,7 +10,7 @@
 
   <artifactId>daybook-namespace</artifactId>
   <name>Daybook namespace</name>
-  <description>Names, stream records, ownership and retention</description>
+  <description>The direct stream client: stream names, metadata, ownership, cursors and retention</description>
 
   <dependencies>
     <dependency>
@@ -58,7 +58,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- What a program gets with this library, for ClientClassPathTest -->
+        <!-- The class path that applications inherit, for ClientClassPathTest -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

@@ -13,7 +13,7 @@
   <description>Streams of records over ledgers: writers and readers</description>
 
   <properties>
-    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
   </properties>
 
   <dependencies>

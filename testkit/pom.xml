@@ -13,7 +13,7 @@
   <description>A cluster for JUnit tests of programs that use Daybook</description>
 
   <properties>
-    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
   </properties>
 
   <dependencies>

@@ -10,13 +10,13 @@
 
   <artifactId>daybook-tutorials</artifactId>
   <name>Daybook tutorials</name>
-  <description>Lessons that run</description>
+  <description>The runnable programs of the tutorials and guides</description>
 
-  <properties><!-- no library: never published -->
+  <properties><!-- not a library, so it is not published -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
-    <tests.processes>1</tests.processes><!-- too few tests to repay the start of more JVMs -->
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
   </properties>
 
   <dependencies>

@@ -72,7 +72,7 @@
 
   <profiles>
     <profile>
-      <!-- What `daybook bench micro` runs: the jars that the classes of JMH need, in a folder -->
+      <!-- Copies the jars that `daybook bench micro` needs into one directory -->
       <id>micro</id>
       <build>
         <plugins>

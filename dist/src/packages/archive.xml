@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What an installed Daybook has; the Debian package is made of it. -->
+<!-- The contents of the archive. The Debian package is built from it. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 http://maven.apache.org/xsd/assembly-2.2.0.xsd">
   <id>archive</id>
   <formats>
@@ -34,8 +34,21 @@
       <includes>
         <include>LICENSE</include>
         <include>README.md</include>
+        <include>CONTRIBUTING.md</include>
         <include>docs/**</include>
       </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>${packages.folder}/apidocs</directory>
+      <outputDirectory>docs/apidocs</outputDirectory>
+      <excludes>
+        <exclude>options</exclude>
+        <exclude>argfile</exclude>
+        <exclude>packages</exclude>
+        <exclude>javadoc.sh</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

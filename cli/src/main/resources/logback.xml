@@ -7,11 +7,11 @@
     </encoder>
   </appender>
   <logger name="org.apache.zookeeper" level="ERROR" />
-  <!-- Tells of every server that cannot be reached or resolved, with its stack; the command that wants it says so itself. -->
+  <!-- Logs a stack trace for every unreachable server. Commands report connection failures themselves. -->
   <logger name="org.apache.zookeeper.client" level="OFF" />
-  <!-- Quotes, in hexadecimal, what was sent in clear to a port with TLS: perhaps a token. -->
+  <!-- Logs a hex dump of plaintext sent to a TLS port, which may contain a token. -->
   <logger name="com.linecorp.armeria.server.HttpServerPipelineConfigurator" level="ERROR" />
-  <!-- Quote whole requests, with tokens and records, to whoever wants to see everything. -->
+  <!-- At DEBUG, these log whole requests, including tokens and records. -->
   <logger name="com.linecorp.armeria.logging.traffic" level="INFO" />
   <logger name="io.grpc.netty" level="WARN" />
   <!-- The launcher sets daybook.deletions.level for servers. -->

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
@@ -99,6 +100,25 @@ class PackagedTest {
 
         assertThat(source.find()).isTrue();
         assertThat(Path.of(source.group(1))).content().contains("package daybook.v1;");
+    }
+
+    @Test
+    void theJavadocSiteCoversExactlyTheApi() throws IOException {
+        List<String> sources = Pattern.compile("<sourceFileInclude>(.*)\\.java<")
+                .matcher(Files.readString(Path.of("pom.xml")))
+                .results()
+                .map(match -> match.group(1).replace('/', '.'))
+                .toList();
+        List<String> api = Files.readAllLines(Path.of("src/test/resources/io/daybook/cli/promises.txt")).stream()
+                .filter(line -> line.startsWith("io.daybook.") && !line.contains("$"))
+                .map(type -> {
+                    String wholePackage = type.replaceFirst("\\w+$", "*");
+                    return sources.contains(wholePackage) ? wholePackage : type;
+                })
+                .distinct()
+                .toList();
+
+        assertThat(sources).as("the sourceFileIncludes in dist/pom.xml").containsExactlyInAnyOrderElementsOf(api);
     }
 
     private static int freePort() throws IOException {
