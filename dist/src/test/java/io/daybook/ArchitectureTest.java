@@ -65,6 +65,8 @@ final class ArchitectureTest {
         "io.daybook.ledger.digest",
         "io.daybook.ledger.protocol",
         "io.daybook.ledger.metadata",
+        "io.daybook.ledger.metadata.identity",
+        "io.daybook.ledger.metadata.repair",
         "io.daybook.ledger.placement",
         "io.daybook.ledger.session",
         "io.daybook.ledger.write",

@@ -1,9 +1,9 @@
 package io.daybook.bookie;
 
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieIdentity;
-import io.daybook.ledger.metadata.Cookie;
 import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.identity.Cookie;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -19,14 +19,14 @@ import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.server.BookieProcess;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.ClientConfig;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
-import io.daybook.ledger.metadata.CopyRisks;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
-import io.daybook.ledger.metadata.RepairMark;
-import io.daybook.ledger.metadata.RepairSwitch;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
+import io.daybook.ledger.metadata.repair.CopyRisks;
+import io.daybook.ledger.metadata.repair.RepairMark;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Tag;
@@ -107,7 +107,7 @@ final class StockApi implements HttpService, AutoCloseable {
         });
         changes.put(
                 "bookie/gc",
-                body -> json(order(BookieOrders::withCollection)
+                body -> json(order(OperatorCommands::withCollection)
                         .thenApply(done -> "Triggered GC on BookieServer: " + bookie.id())));
         changes.put(
                 "bookie/gc/suspend_compaction",
@@ -233,13 +233,13 @@ final class StockApi implements HttpService, AutoCloseable {
                 space(bookie.id()).handle((info, failure) -> object("passed", info != null, "readOnly", readOnly())));
     }
 
-    private CompletableFuture<BookieOrders> order(UnaryOperator<BookieOrders> change) {
-        return cluster.ask(there -> orders(there).change(bookie.id(), change, there.loop()));
+    private CompletableFuture<OperatorCommands> order(UnaryOperator<OperatorCommands> change) {
+        return cluster.ask(there -> orders(there).update(bookie.id(), change, there.loop()));
     }
 
-    private static BookieOrderStore orders(ClusterAccess.Opened there) {
+    private static OperatorCommandStore orders(ClusterAccess.Opened there) {
         SameClusterStore store = there.access().store();
-        return new BookieOrderStore(store, store.cluster());
+        return new OperatorCommandStore(store, store.cluster());
     }
 
     private CompletionStage<HttpResponse> suspended() {
@@ -386,7 +386,7 @@ final class StockApi implements HttpService, AutoCloseable {
     }
 
     private CompletionStage<HttpResponse> delay() {
-        return cluster.ask(there -> new RepairSwitch(
+        return cluster.ask(there -> new RepairSettings(
                                 there.access().store(), there.access().store().cluster())
                         .delay(config.repair().lostAfter(), there.loop()))
                 .thenApply(known ->

@@ -4,10 +4,10 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieIdentity;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
 import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -49,7 +49,7 @@ public record BookieOperation(BookieId bookie, Kind kind, long untilMillis) {
 
     /** All of a cluster's, in the order of the bookies' ids; fails if they cannot be read. */
     public static Promise<List<BookieOperation>> read(MetaStore store, ClusterLayout cluster, Loop loop) {
-        BookieOrderStore orders = new BookieOrderStore(store, cluster);
+        OperatorCommandStore orders = new OperatorCommandStore(store, cluster);
         Promise<List<BookieOperation>> read = loop.promise();
         loop.run(() -> read.follow(orders.bookies(loop).thenCompose(bookies -> {
             CompletionStage<List<BookieOperation>> all = loop.completed(new ArrayList<>());
@@ -67,22 +67,22 @@ public record BookieOperation(BookieId bookie, Kind kind, long untilMillis) {
     }
 
     private static CompletionStage<List<BookieOperation>> of(
-            BookieId bookie, BookieOrders told, MetaStore store, ClusterLayout cluster, Loop loop) {
+            BookieId bookie, OperatorCommands told, MetaStore store, ClusterLayout cluster, Loop loop) {
         List<BookieOperation> found = new ArrayList<>();
         if (told.readOnly()) {
             found.add(new BookieOperation(bookie, Kind.READ_ONLY, 0));
         }
-        if (told.maintenanceMillis() > loop.clock().millis()) {
-            found.add(new BookieOperation(bookie, Kind.MAINTENANCE, told.maintenanceMillis()));
+        if (told.maintenanceUntilMillis() > loop.clock().millis()) {
+            found.add(new BookieOperation(bookie, Kind.MAINTENANCE, told.maintenanceUntilMillis()));
         }
         if (!told.collectsGarbage()) {
             found.add(new BookieOperation(bookie, Kind.NO_COLLECTION, 0));
         }
-        if (told.rejoins().isEmpty()) {
+        if (told.rejoinRevision().isEmpty()) {
             return loop.completed(found);
         }
         return store.getLinearizable(BookieIdentity.path(cluster, bookie), loop).thenApply(node -> {
-            if (node != null && BookieIdentity.decode(node.data()).revision().equals(told.rejoins())) {
+            if (node != null && BookieIdentity.decode(node.data()).revision().equals(told.rejoinRevision())) {
                 found.add(new BookieOperation(bookie, Kind.REJOIN, 0)); // it has not started since
             }
             return found;

@@ -1,8 +1,8 @@
 package io.daybook.admin.cluster;
 
 import io.daybook.admin.cluster.BookieFacts.State;
-import io.daybook.ledger.metadata.CopyRisks;
-import io.daybook.ledger.metadata.RepairMark;
+import io.daybook.ledger.metadata.repair.CopyRisks;
+import io.daybook.ledger.metadata.repair.RepairMark;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MalformedMetadataException;
-import io.daybook.ledger.metadata.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairMarks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -4,7 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.LedgersByBookie;
+import io.daybook.ledger.metadata.repair.LedgersByBookie;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,11 +46,11 @@ final class LedgersLeft {
 
     private void count(List<BookieId> bookies) {
         counting = true;
-        Promise<Boolean> counted = ledgers.refresh((ledger, record) -> loop.completed(true));
+        Promise<Void> counted = ledgers.refresh((ledger, record) -> loop.completed(true));
         List<Runnable> results = new ArrayList<>();
         for (BookieId bookie : bookies) {
             int[] count = {0};
-            counted = counted.thenCompose(before -> ledgers.of(
+            counted = counted.thenCompose(before -> ledgers.forEachLedgerOn(
                     bookie,
                     (ledger, record) -> {
                         count[0]++;

@@ -1,7 +1,7 @@
 package io.daybook.admin.cluster;
 
-import io.daybook.ledger.metadata.RepairMark;
-import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.repair.RepairMark;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ final class RepairFields {
         mark.missing().forEach((bookie, reasons) -> {
             Map<String, Object> one = new LinkedHashMap<>();
             one.put("bookie", bookie.value());
-            one.put("reasons", reasons.stream().map(RepairReason::words).toList());
+            one.put("reasons", reasons.stream().map(RepairReason::description).toList());
             missing.add(one);
         });
         return missing;

@@ -5,11 +5,11 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.metadata.AuditorElection;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.RepairMark;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.repair.AuditorElection;
+import io.daybook.ledger.metadata.repair.RepairMark;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -29,8 +29,8 @@ record Repairs(boolean on, @Nullable BookieId auditor, int ledgers, List<RepairM
     /** Reads it; only from {@code loop}. */
     static Promise<Repairs> read(MetaStore store, ClusterLayout cluster, Loop loop) {
         RepairMarks marks = new RepairMarks(store, cluster);
-        return new RepairSwitch(store, cluster)
-                .on(loop)
+        return new RepairSettings(store, cluster)
+                .isEnabled(loop)
                 .thenCompose(on -> AuditorElection.auditor(store, cluster, loop)
                         .thenCompose(auditor -> marks.list(loop)
                                 .thenCompose(all -> first(marks, all, loop)

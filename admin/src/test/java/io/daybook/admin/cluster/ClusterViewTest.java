@@ -6,14 +6,14 @@ import io.daybook.admin.cluster.BookieFacts.State;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieOrderStore;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.Cookie;
-import io.daybook.ledger.metadata.CookieStore;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.identity.Cookie;
+import io.daybook.ledger.metadata.identity.CookieStore;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.io.IOException;
@@ -162,8 +162,8 @@ final class ClusterViewTest {
     void tellsWhatWasOrderedFromWhatIsWrong() {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
-        BookieOrderStore orders = new BookieOrderStore(server.metaStore(), cluster);
-        world.await(orders.change(new BookieId("b1"), told -> told.withReadOnly(true), loop));
+        OperatorCommandStore orders = new OperatorCommandStore(server.metaStore(), cluster);
+        world.await(orders.update(new BookieId("b1"), told -> told.withReadOnly(true), loop));
         BookieRegistry registry = new BookieRegistry(server.metaStore(), cluster);
         world.await(registry.move(new BookieId("b1"), info("b1", new HostPort("b1", 8080)), true, loop));
 

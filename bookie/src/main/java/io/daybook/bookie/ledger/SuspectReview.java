@@ -10,9 +10,9 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
-import io.daybook.ledger.metadata.LedgerSet;
-import io.daybook.ledger.metadata.LedgersByBookie;
 import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.repair.LedgerSet;
+import io.daybook.ledger.metadata.repair.LedgersByBookie;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -205,7 +205,7 @@ public final class SuspectReview {
                 owner.execute(() -> trust.accept(id));
                 return loop.completed(false);
             }
-            return LedgersByBookie.names(metadata, self)
+            return LedgersByBookie.listsBookie(metadata, self)
                     ? cluster.requestRepair(new LedgerId(id)).thenApply(requested -> true)
                     : loop.completed(false);
         });

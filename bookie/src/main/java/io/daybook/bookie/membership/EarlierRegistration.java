@@ -7,8 +7,8 @@ import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.BookieServiceInfo;
+import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.MalformedMetadataException;
-import io.daybook.ledger.metadata.SettledWrites;
 import io.daybook.ledger.metadata.WriteOutcome;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +29,7 @@ final class EarlierRegistration {
     private final String boot;
     private final BookieRegistry registry;
     private final MetaStore store;
-    private final SettledWrites writes;
+    private final ConditionalWrites writes;
     private final Loop loop;
 
     EarlierRegistration(BookieId bookie, BookieServiceInfo info, BookieRegistry registry, MetaStore store, Loop loop) {
@@ -37,7 +37,7 @@ final class EarlierRegistration {
         this.boot = info.properties().getOrDefault(BookieServiceInfo.BOOT, "");
         this.registry = registry;
         this.store = store;
-        this.writes = new SettledWrites(store);
+        this.writes = new ConditionalWrites(store);
         this.loop = loop;
     }
 

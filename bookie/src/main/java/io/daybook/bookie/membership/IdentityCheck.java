@@ -10,13 +10,13 @@ import io.daybook.bookie.disk.Layout;
 import io.daybook.bookie.membership.DirectoryFiles.Found;
 import io.daybook.bookie.membership.IdentityNodes.Known;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieIdentity;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.Cookie;
 import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.identity.Cookie;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class IdentityCheck {
     private final ClusterLayout cluster;
     private final IdentityNodes nodes;
     private final Entropy entropy;
-    private final BookieOrderStore orders;
+    private final OperatorCommandStore orders;
     private final Loop loop;
     private final Identity.Places places;
     private final Cookie cookie; // what the configuration says
@@ -60,7 +60,7 @@ final class IdentityCheck {
         this.lossAccepted = lossAccepted;
         this.cluster = places.cluster();
         this.nodes = new IdentityNodes(bookie, places);
-        this.orders = new BookieOrderStore(places.store(), cluster);
+        this.orders = new OperatorCommandStore(places.store(), cluster);
         this.entropy = places.entropy();
         this.loop = places.loop();
         this.places = places;
@@ -103,9 +103,9 @@ final class IdentityCheck {
                         throw new CompletionException(Futures.cause(failure));
                     }
                     LOG.warn("orders to bookie {} are disregarded: {}", bookie, failure.getMessage());
-                    return BookieOrders.NONE;
+                    return OperatorCommands.NONE;
                 })
-                .thenAccept(ordered -> lossAccepted = ordered.rejoins().equals(revision));
+                .thenAccept(ordered -> lossAccepted = ordered.rejoinRevision().equals(revision));
     }
 
     private Promise<List<Found>> look() {

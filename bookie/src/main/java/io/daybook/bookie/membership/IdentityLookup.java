@@ -10,10 +10,10 @@ import io.daybook.bookie.disk.Layout;
 import io.daybook.bookie.membership.DirectoryFiles.Found;
 import io.daybook.bookie.membership.IdentityNodes.Known;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieAddresses;
-import io.daybook.ledger.metadata.BookieIdentity;
+import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.CookieStore;
+import io.daybook.ledger.metadata.identity.BookieAddresses;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -146,8 +146,8 @@ final class IdentityLookup {
 
     /** Of all bookies, also decommissioned ones. */
     private Promise<Set<String>> names() {
-        return new CookieStore(places.store(), cluster)
-                .bookies(loop)
+        return new BookieRegistry(places.store(), cluster)
+                .all(loop)
                 .thenCompose(known -> places.store()
                         .children(BookieIdentity.root(cluster), loop)
                         .thenApply(earlier -> {

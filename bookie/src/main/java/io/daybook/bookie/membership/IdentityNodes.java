@@ -10,11 +10,11 @@ import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.bookie.BookieException.Refused;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieIdentity;
-import io.daybook.ledger.metadata.Cookie;
-import io.daybook.ledger.metadata.CookieStore;
-import io.daybook.ledger.metadata.SettledWrites;
+import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.identity.Cookie;
+import io.daybook.ledger.metadata.identity.CookieStore;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -28,7 +28,7 @@ final class IdentityNodes {
 
     private final BookieId bookie;
     private final MetaStore store;
-    private final SettledWrites writes;
+    private final ConditionalWrites writes;
     private final CookieStore cookies;
     private final String root;
     private final String path;
@@ -41,7 +41,7 @@ final class IdentityNodes {
     IdentityNodes(BookieId bookie, Identity.Places places) {
         this.bookie = bookie;
         this.store = places.store();
-        this.writes = new SettledWrites(store);
+        this.writes = new ConditionalWrites(store);
         this.cookies = new CookieStore(store, places.cluster());
         this.root = BookieIdentity.root(places.cluster());
         this.path = BookieIdentity.path(places.cluster(), bookie);

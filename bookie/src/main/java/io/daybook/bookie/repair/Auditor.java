@@ -8,9 +8,9 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.Membership;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairSwitch;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;
@@ -31,7 +31,7 @@ final class Auditor {
     private static final Duration RETRY_BACKOFF = Duration.ofSeconds(5);
 
     private final BookieRegistry registry;
-    private final RepairSwitch repairSwitch;
+    private final RepairSettings repairSwitch;
     private final RepairConfig config;
     private final Loop loop;
     private final PeriodicTask rounds;
@@ -48,7 +48,7 @@ final class Auditor {
     Auditor(RepairAccess access, RepairConfig config) {
         RepairMarks marks = new RepairMarks(access.store(), access.store().cluster());
         this.registry = access.registry();
-        this.repairSwitch = new RepairSwitch(access.store(), access.store().cluster());
+        this.repairSwitch = new RepairSettings(access.store(), access.store().cluster());
         this.config = config;
         this.loop = access.home().loop();
         this.rounds = new PeriodicTask(loop, "the audit of ledgers", () -> untilNextRound, this::runRound);
@@ -81,7 +81,7 @@ final class Auditor {
     private Promise<Void> runRound() {
         untilNextRound = RETRY_BACKOFF;
         return repairSwitch
-                .on(loop)
+                .isEnabled(loop)
                 .thenCompose(on -> {
                     patrol.allow(on);
                     return on

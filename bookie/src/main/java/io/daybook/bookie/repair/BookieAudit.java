@@ -6,18 +6,18 @@ import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.AuditState;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairNotes;
-import io.daybook.ledger.metadata.RepairReason;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
+import io.daybook.ledger.metadata.repair.AuditState;
+import io.daybook.ledger.metadata.repair.BookieStateStore;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -54,8 +54,8 @@ final class BookieAudit {
     private static final Duration MARK_AGAIN_INTERVAL = Duration.ofMinutes(10);
 
     private final SameClusterStore metadata;
-    private final RepairNotes<AuditState> store;
-    private final BookieOrderStore orders;
+    private final BookieStateStore<AuditState> store;
+    private final OperatorCommandStore orders;
     private final RepairMarks marks;
     private final LedgerIndex ledgers;
     private final BooleanSupplier elected;
@@ -78,7 +78,7 @@ final class BookieAudit {
     BookieAudit(RepairAccess access, RepairMarks marks, LedgerIndex ledgers, BooleanSupplier elected) {
         this.metadata = access.store();
         this.store = AuditState.in(access.store(), access.store().cluster());
-        this.orders = new BookieOrderStore(access.store(), access.store().cluster());
+        this.orders = new OperatorCommandStore(access.store(), access.store().cluster());
         this.marks = marks;
         this.ledgers = ledgers;
         this.elected = elected;
@@ -261,9 +261,9 @@ final class BookieAudit {
         return orders.read(bookie, loop)
                 .recover(MalformedMetadataException.class, failure -> {
                     LOG.warn("the orders for bookie {} are ignored: {}", bookie, failure.getMessage());
-                    return BookieOrders.NONE;
+                    return OperatorCommands.NONE;
                 })
-                .thenCompose(ordered -> timeUntil(ordered.maintenanceMillis()));
+                .thenCompose(ordered -> timeUntil(ordered.maintenanceUntilMillis()));
     }
 
     /** A local clock that is behind must not suspend repairs for longer than the operator asked. */

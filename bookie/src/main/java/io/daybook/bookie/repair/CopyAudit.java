@@ -7,9 +7,9 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.LedgersByBookie;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.repair.LedgersByBookie;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import io.daybook.ledger.session.ClientLoop;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -145,7 +145,7 @@ public final class CopyAudit {
             LedgersByBookie all = new LedgersByBookie(client.metadata(), loop);
             List<LedgerId> found = new ArrayList<>();
             return all.refresh((ledger, metadata) -> {
-                        if (LedgersByBookie.names(metadata, bookie)) {
+                        if (LedgersByBookie.listsBookie(metadata, bookie)) {
                             found.add(ledger);
                         }
                         return loop.completed(true);

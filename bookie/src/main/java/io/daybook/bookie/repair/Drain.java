@@ -8,10 +8,10 @@ import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.LedgerSet;
-import io.daybook.ledger.metadata.LedgersByBookie;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.repair.LedgerSet;
+import io.daybook.ledger.metadata.repair.LedgersByBookie;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -151,7 +151,7 @@ public final class Drain {
         long[] bytes = {0};
         @Nullable LedgerId[] openOne = {null};
         return ledgers.refresh((ledger, record) -> loop.completed(true))
-                .thenCompose(read -> ledgers.of(
+                .thenCompose(read -> ledgers.forEachLedgerOn(
                         bookie,
                         (ledger, record) -> {
                             counts[0]++;

@@ -12,9 +12,9 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.CasOutcome;
 import io.daybook.ledger.metadata.DamagedEntries;
-import io.daybook.ledger.metadata.RepairLocks;
-import io.daybook.ledger.metadata.RepairReason;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.repair.RepairLocks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.session.ClientLoop;
 import java.util.List;
@@ -297,7 +297,7 @@ final class FragmentRepair {
             Versioned<LedgerMetadata> current, Job job, FragmentCopy.Result result, SortedMap<BookieId, Long> targets) {
         Fragment fragment = job.fragment();
         Split split = job.unreadable().split(fragment, job.lastEntry(), job.replacements());
-        LedgerMetadata next = DamagedEntries.note(
+        LedgerMetadata next = DamagedEntries.withLostEntries(
                 withPieces(current.value(), fragment, split.pieces()),
                 result.lost().lastByFirst());
         if (next == current.value()) {

@@ -13,8 +13,8 @@ import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.RepairHintStore;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -81,7 +81,7 @@ final class HintAudit {
                 incomplete.add(hint.bookie());
             }
         }
-        Promise<Void> forgotten = obsolete.isEmpty() ? loop.completed(null) : hints.forget(ledger, obsolete, loop);
+        Promise<Void> forgotten = obsolete.isEmpty() ? loop.completed(null) : hints.removeHints(ledger, obsolete, loop);
         return forgotten.thenCompose(done -> incomplete.isEmpty()
                 ? loop.<Void>completed(null)
                 : marks.add(

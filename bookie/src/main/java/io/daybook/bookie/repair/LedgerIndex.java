@@ -6,9 +6,9 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
-import io.daybook.ledger.metadata.LedgersByBookie;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.repair.LedgersByBookie;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import io.daybook.ledger.session.ClientLoop;
 import java.time.Duration;
 import java.util.Set;
@@ -65,7 +65,7 @@ final class LedgerIndex {
 
     /** Reads the metadata of all ledgers. */
     Promise<Void> readAll() {
-        ledgers.forget();
+        ledgers.markAllStale();
         return refresh().thenRun(() -> readAllDueNanos = loop.clock().nanos() + READ_ALL_INTERVAL.toNanos());
     }
 
@@ -74,7 +74,7 @@ final class LedgerIndex {
         patrol.retryInconclusive();
         return marks.list(loop)
                 .thenCompose(marked -> ledgers.refresh(this::onMetadata).thenRun(() -> {
-                    marked.forEach(ledgers::unsettle);
+                    marked.forEach(ledgers::markStale);
                     refreshDueNanos = loop.clock().nanos() + REFRESH_INTERVAL.toNanos();
                 }));
     }
@@ -82,10 +82,10 @@ final class LedgerIndex {
     /** Runs {@code step} for each cached ledger of {@code bookie} that still names it, while {@code wanted} holds. */
     Promise<Void> forEachOn(
             BookieId bookie, BooleanSupplier wanted, BiFunction<LedgerId, LedgerMetadata, Promise<Void>> step) {
-        return ledgers.of(
+        return ledgers.forEachLedgerOn(
                         bookie,
                         (ledger, metadata) -> {
-                            ledgers.unsettle(ledger);
+                            ledgers.markStale(ledger);
                             return step.apply(ledger, metadata).thenApply(done -> true);
                         },
                         wanted)
@@ -106,7 +106,7 @@ final class LedgerIndex {
         if (crowded.isEmpty()) {
             return loop.completed(true);
         }
-        ledgers.unsettle(ledger);
+        ledgers.markStale(ledger);
         return marks.add(ledger, crowded, RepairReason.CROWDED, loop.clock().millis(), loop)
                 .thenApply(done -> true);
     }

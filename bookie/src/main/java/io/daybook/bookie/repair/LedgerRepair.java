@@ -8,12 +8,12 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.RepairHint;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.RepairLocks;
-import io.daybook.ledger.metadata.RepairMark;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairReason;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.repair.RepairLocks;
+import io.daybook.ledger.metadata.repair.RepairMark;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import io.daybook.ledger.recover.RecoveryRun;
 import io.daybook.ledger.session.ClientLoop;
 import java.time.Duration;
@@ -43,7 +43,7 @@ final class LedgerRepair {
             ClientLoop client,
             RepairMarks marks,
             RepairLocks locks,
-            BookieOrderStore orders,
+            OperatorCommandStore orders,
             CopyPace pace,
             BiConsumer<Long, Long> onCopied) {}
 
@@ -117,7 +117,7 @@ final class LedgerRepair {
                     // A mark that has changed meanwhile reports a new loss, so the repair starts again.
                     .thenCompose(outcome -> outcome instanceof RepairOutcome.Done
                             ? context.marks()
-                                    .done(mark, loop)
+                                    .remove(mark, loop)
                                     .thenCompose(removed ->
                                             removed ? loop.completed(outcome) : runLocked(context, lock, null))
                             : loop.completed(outcome));
@@ -218,7 +218,7 @@ final class LedgerRepair {
 
     /** Stores the reason for operators. The outcome does not depend on that write. */
     private Promise<RepairOutcome> keepMark(String reason, RepairOutcome outcome) {
-        return context.marks().explain(mark, reason, loop).handle((done, failure) -> {
+        return context.marks().recordFailure(mark, reason, loop).handle((done, failure) -> {
             if (failure != null) {
                 LOG.debug("ledger={} the obstacle to its repair cannot be stored: {}", ledger, failure.getMessage());
             }
@@ -234,6 +234,6 @@ final class LedgerRepair {
                 .toList();
         return handled.isEmpty()
                 ? loop.completed(null)
-                : client.metadata().hints().forget(ledger, handled, loop);
+                : client.metadata().hints().removeHints(ledger, handled, loop);
     }
 }

@@ -6,12 +6,12 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.metadata.AuditorElection;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.CopyRisks;
-import io.daybook.ledger.metadata.RepairMark;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.repair.AuditorElection;
+import io.daybook.ledger.metadata.repair.CopyRisks;
+import io.daybook.ledger.metadata.repair.RepairMark;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +35,8 @@ public record RepairStatus(boolean on, @Nullable BookieId auditor, int marked, L
     /** Reads the state from metadata, with at most {@code marksMax} marks. May be called from any thread. */
     public static Promise<RepairStatus> read(MetaStore store, ClusterLayout cluster, int marksMax, Loop loop) {
         RepairMarks marks = new RepairMarks(store, cluster);
-        return new RepairSwitch(store, cluster)
-                .on(loop)
+        return new RepairSettings(store, cluster)
+                .isEnabled(loop)
                 .thenCompose(on -> AuditorElection.auditor(store, cluster, loop)
                         .thenCompose(auditor -> marks.list(loop)
                                 .thenCompose(all -> read(marks, all.subList(0, Math.min(all.size(), marksMax)), loop)

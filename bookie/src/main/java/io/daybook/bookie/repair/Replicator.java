@@ -8,10 +8,10 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.RepairLocks;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.repair.RepairLocks;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.ledger.session.ClientLoop;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -48,7 +48,7 @@ final class Replicator {
 
     private final RepairMarks marks;
     private final LedgerRepair.Context context;
-    private final RepairSwitch power;
+    private final RepairSettings power;
     private final Loop loop;
     private final MarkOrder order;
     private final RepairMetrics metrics;
@@ -80,12 +80,12 @@ final class Replicator {
         this.metrics = metrics;
         this.order = new MarkOrder(home, entropy);
         this.marks = new RepairMarks(access.store(), access.store().cluster());
-        this.power = new RepairSwitch(access.store(), access.store().cluster());
+        this.power = new RepairSettings(access.store(), access.store().cluster());
         this.context = new LedgerRepair.Context(
                 home,
                 marks,
                 new RepairLocks(access.store(), access.store().cluster(), bookie),
-                new BookieOrderStore(access.store(), access.store().cluster()),
+                new OperatorCommandStore(access.store(), access.store().cluster()),
                 new CopyPace(config.copyRate(), loop),
                 this::onCopied);
         this.watches = List.of(
@@ -136,7 +136,7 @@ final class Replicator {
         }
         looking = true;
         again = false;
-        Promise<List<LedgerId>> urgent = power.on(loop)
+        Promise<List<LedgerId>> urgent = power.isEnabled(loop)
                 .thenCompose(on -> marks.list(loop).thenCompose(marked -> {
                     metrics.marked.set(marked.size());
                     emptyLooks = marked.isEmpty() || !on ? emptyLooks + 1 : 0;
@@ -233,7 +233,7 @@ final class Replicator {
 
     /** Its folder has been empty for a while, so nobody is about to put a mark there. */
     private void tidy(LedgerId ledger) {
-        Futures.whenDone(marks.tidy(ledger, loop), loop, (removed, failure) -> {
+        Futures.whenDone(marks.removeEmptyDirectories(ledger, loop), loop, (removed, failure) -> {
             if (failure != null) {
                 LOG.debug("ledger={} an empty folder among the marks stays: {}", ledger, failure.getMessage());
             }

@@ -10,8 +10,8 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.CasOutcome;
 import io.daybook.ledger.metadata.LedgerRanges;
-import io.daybook.ledger.metadata.LedgersByBookie;
 import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.repair.LedgersByBookie;
 import io.daybook.ledger.session.ClientLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +98,7 @@ public final class UnassignedCopies {
 
     private UnassignedSearch search(LedgerId ledger, LedgerMetadata metadata, List<BookieId> holders) {
         List<BookieId> unassigned = holders.stream()
-                .filter(bookie -> !LedgersByBookie.names(metadata, bookie))
+                .filter(bookie -> !LedgersByBookie.listsBookie(metadata, bookie))
                 .toList();
         return new UnassignedSearch(client, ledger, metadata, unassigned);
     }

@@ -192,7 +192,7 @@ final class UnassignedSearch {
                             }
                         }))
                 .<@Nullable LedgerMetadata>thenApply(
-                        done -> DamagedEntries.note(DamagedEntries.cleared(next), stillLost.lastByFirst()));
+                        done -> DamagedEntries.withLostEntries(DamagedEntries.cleared(next), stillLost.lastByFirst()));
     }
 
     private List<BookieId> writeSet(LedgerMetadata of, long entry) {

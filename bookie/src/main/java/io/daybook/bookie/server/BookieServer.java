@@ -27,12 +27,12 @@ import io.daybook.bookie.storage.StorageConfig;
 import io.daybook.bookie.storage.StoreLoops;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieAddresses;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.identity.BookieAddresses;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -234,7 +234,7 @@ public final class BookieServer {
                     .thenCompose(identity -> {
                         id = identity.bookie();
                         return new BookieAddresses(same, same.cluster())
-                                .note(identity.bookie(), address(), control)
+                                .publish(identity.bookie(), address(), control)
                                 .thenApply(noted -> identity);
                     });
         });

@@ -5,8 +5,8 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,17 +16,21 @@ import org.slf4j.LoggerFactory;
 final class OrderFollower {
     private static final Logger LOG = LoggerFactory.getLogger(OrderFollower.class);
 
-    private final BookieOrderStore store;
+    private final OperatorCommandStore store;
     private final BookieId self;
-    private final BiConsumer<BookieOrders, BookieOrders> changed;
+    private final BiConsumer<OperatorCommands, OperatorCommands> changed;
     private final Loop loop;
     private final Promise<Void> begun;
 
-    private @Nullable BookieOrders orders; // null until they were read
+    private @Nullable OperatorCommands orders; // null until they were read
     private MetaStore.@Nullable Watch watch;
 
     /** @param changed told of the orders before and the ones now, if they differ */
-    OrderFollower(BookieOrderStore store, BookieId self, BiConsumer<BookieOrders, BookieOrders> changed, Loop loop) {
+    OrderFollower(
+            OperatorCommandStore store,
+            BookieId self,
+            BiConsumer<OperatorCommands, OperatorCommands> changed,
+            Loop loop) {
         this.store = store;
         this.self = self;
         this.changed = changed;
@@ -59,9 +63,9 @@ final class OrderFollower {
         });
     }
 
-    private void heard(BookieOrders now) {
+    private void heard(OperatorCommands now) {
         // What was to be done once was done before the restart, or is done by its first round.
-        BookieOrders before = orders == null ? new BookieOrders(false, true, now.collections()) : orders;
+        OperatorCommands before = orders == null ? new OperatorCommands(false, true, now.collections()) : orders;
         orders = now;
         if (!now.equals(before)) {
             LOG.info("bookie {} was told: {}", self, now);

@@ -7,12 +7,12 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.bookie.ledger.SuspectReview;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairNotes;
-import io.daybook.ledger.metadata.RepairReason;
-import io.daybook.ledger.metadata.RepairSwitch;
 import io.daybook.ledger.metadata.SameClusterStore;
-import io.daybook.ledger.metadata.SuspectReport;
+import io.daybook.ledger.metadata.repair.BookieStateStore;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
+import io.daybook.ledger.metadata.repair.RepairSettings;
+import io.daybook.ledger.metadata.repair.SuspectReport;
 import java.util.List;
 
 /** Marks this bookie's suspect ledgers for repair, and publishes their number. Belongs to the control loop. */
@@ -20,8 +20,8 @@ final class RepairRequests implements SuspectReview.Cluster {
     private final BookieId self;
     private final long incarnation;
     private final RepairMarks marks;
-    private final RepairSwitch repairSwitch;
-    private final RepairNotes<SuspectReport> reports;
+    private final RepairSettings repairSwitch;
+    private final BookieStateStore<SuspectReport> reports;
     private final Gauge suspectLedgers;
     private final Loop control;
 
@@ -32,7 +32,7 @@ final class RepairRequests implements SuspectReview.Cluster {
         this.self = self;
         this.incarnation = incarnation;
         this.marks = new RepairMarks(metadata, metadata.cluster());
-        this.repairSwitch = new RepairSwitch(metadata, metadata.cluster());
+        this.repairSwitch = new RepairSettings(metadata, metadata.cluster());
         this.reports = SuspectReport.in(metadata, metadata.cluster());
         this.suspectLedgers = metrics.gauge("daybook.repair.suspect.ledgers");
         this.control = control;
@@ -41,7 +41,7 @@ final class RepairRequests implements SuspectReview.Cluster {
     /** While repair is switched off nothing is marked; a later round asks again. */
     @Override
     public Promise<Void> requestRepair(LedgerId ledger) {
-        return repairSwitch.on(control).thenCompose(on -> on ? mark(ledger) : control.<Void>completed(null));
+        return repairSwitch.isEnabled(control).thenCompose(on -> on ? mark(ledger) : control.<Void>completed(null));
     }
 
     @Override

@@ -10,10 +10,10 @@ import io.daybook.bookie.ledger.SuspectReview;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.metadata.LedgerSet;
-import io.daybook.ledger.metadata.RepairNotes;
-import io.daybook.ledger.metadata.ScrubState;
-import io.daybook.ledger.metadata.ScrubState.Phase;
+import io.daybook.ledger.metadata.repair.BookieStateStore;
+import io.daybook.ledger.metadata.repair.LedgerSet;
+import io.daybook.ledger.metadata.repair.ScrubState;
+import io.daybook.ledger.metadata.repair.ScrubState.Phase;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -36,7 +36,7 @@ final class RequestedScrub {
 
     private final BookieId self;
     private final TieredEntryStore store;
-    private final RepairNotes<ScrubState> states;
+    private final BookieStateStore<ScrubState> states;
     private final SuspectReview suspects;
     private final LongConsumer onDamage;
     private final Loop control;
@@ -49,7 +49,7 @@ final class RequestedScrub {
     RequestedScrub(
             BookieId self,
             TieredEntryStore store,
-            RepairNotes<ScrubState> states,
+            BookieStateStore<ScrubState> states,
             SuspectReview suspects,
             LongConsumer onDamage,
             Loop control) {

@@ -10,14 +10,14 @@ import io.daybook.bookie.gc.RestoreWatch;
 import io.daybook.bookie.ledger.SuspectReview;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
-import io.daybook.ledger.metadata.RepairLocks;
-import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.SameClusterStore;
-import io.daybook.ledger.metadata.ScrubState;
 import io.daybook.ledger.metadata.Tombstones;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
+import io.daybook.ledger.metadata.repair.RepairLocks;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.ScrubState;
 import java.util.List;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -73,8 +73,8 @@ final class Upkeep {
         this.damage = new DamageHandling(self, records, requests, suspects, control);
         this.scrub = new RequestedScrub(
                 self, store, ScrubState.in(metadata, metadata.cluster()), suspects, damage::found, control);
-        this.orders =
-                new OrderFollower(new BookieOrderStore(metadata, metadata.cluster()), self, this::onOrders, control);
+        this.orders = new OrderFollower(
+                new OperatorCommandStore(metadata, metadata.cluster()), self, this::onOrders, control);
     }
 
     /** Before the bookie registers; completes when it has done what operators want of it now, or cannot find out. */
@@ -115,7 +115,7 @@ final class Upkeep {
         moved.hurry(on);
     }
 
-    private void onOrders(BookieOrders before, BookieOrders now) {
+    private void onOrders(OperatorCommands before, OperatorCommands now) {
         garbage.suspend(!now.collectsGarbage());
         moved.suspend(!now.collectsGarbage());
         if (now.collections() != before.collections()) {

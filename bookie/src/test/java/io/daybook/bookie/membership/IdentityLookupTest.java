@@ -9,10 +9,10 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.BookieException.Refused;
 import io.daybook.bookie.disk.Layout;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieAddresses;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.CookieStore;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.identity.BookieAddresses;
+import io.daybook.ledger.metadata.identity.CookieStore;
 import io.daybook.sim.SimDisk.CrashOutcome;
 import io.daybook.sim.SimFaults;
 import io.daybook.sim.SimMode;
@@ -184,6 +184,7 @@ final class IdentityLookupTest {
     }
 
     private void note(BookieId bookie, String host, int port) {
-        world.await(new BookieAddresses(node.metaStore(), cluster).note(bookie, new HostPort(host, port), loop(node)));
+        world.await(
+                new BookieAddresses(node.metaStore(), cluster).publish(bookie, new HostPort(host, port), loop(node)));
     }
 }

@@ -7,8 +7,8 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.Replication;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -67,9 +67,9 @@ final class AutoRecoveryTest {
             List<BookieId> bookies = bench.record(ledger).lastFragment().bookies();
             BookieId expected = bookies.get(0);
             BookieId lost = bookies.get(1);
-            BookieOrderStore orders = new BookieOrderStore(
+            OperatorCommandStore orders = new OperatorCommandStore(
                     bench.access().store(), bench.access().store().cluster());
-            Awaiting.real(orders.change(expected, before -> before.withMaintenance(Long.MAX_VALUE), bench.loop()));
+            Awaiting.real(orders.update(expected, before -> before.withMaintenance(Long.MAX_VALUE), bench.loop()));
             cluster.crash(cluster.numberOf(expected));
             cluster.crash(cluster.numberOf(lost));
             AutoRecovery recovery = bench.repair(new BookieId("one"));
@@ -79,11 +79,11 @@ final class AutoRecoveryTest {
             assertThat(bench.record(ledger).lastFragment().bookies()).contains(expected);
             assertThat(recovery.progress().entries()).isEqualTo(7);
 
-            Awaiting.real(orders.change(expected, before -> before.withMaintenance(1), bench.loop())); // it is over
-            RepairSwitch power = new RepairSwitch(
+            Awaiting.real(orders.update(expected, before -> before.withMaintenance(1), bench.loop())); // it is over
+            RepairSettings power = new RepairSettings(
                     bench.access().store(), bench.access().store().cluster());
-            Awaiting.real(power.turn(false, bench.loop()));
-            Awaiting.real(power.turn(true, bench.loop())); // so that the auditor looks now
+            Awaiting.real(power.setEnabled(false, bench.loop()));
+            Awaiting.real(power.setEnabled(true, bench.loop())); // so that the auditor looks now
             bench.untilWhole(List.of(ledger), expected);
         }
     }

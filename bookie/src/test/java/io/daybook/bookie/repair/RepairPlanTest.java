@@ -10,7 +10,7 @@ import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.Password;
 import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.Replication;
-import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import io.daybook.ledger.placement.Choice;
 import java.util.ArrayList;
 import java.util.EnumSet;

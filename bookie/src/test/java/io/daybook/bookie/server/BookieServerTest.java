@@ -19,13 +19,13 @@ import io.daybook.ledger.Password;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.digest.EntryDigest;
 import io.daybook.ledger.digest.LedgerKeys;
-import io.daybook.ledger.metadata.BookieOrderStore;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
@@ -243,8 +243,8 @@ final class BookieServerTest {
         SimNode admin = world.node("admin");
         Loop loop = admin.loop("admin");
         ClusterLayout cluster = world.await(ClusterLayout.open(admin.metaStore(), URI, loop));
-        BookieOrderStore orders = new BookieOrderStore(admin.metaStore(), cluster);
-        world.await(orders.change(server.id(), told -> told.withReadOnly(true), loop));
+        OperatorCommandStore orders = new OperatorCommandStore(admin.metaStore(), cluster);
+        world.await(orders.update(server.id(), told -> told.withReadOnly(true), loop));
         world.runFor(Duration.ofSeconds(1));
         world.await(server.stop());
 
@@ -255,7 +255,7 @@ final class BookieServerTest {
         assertThat(offered).containsExactly("readonly");
         assertThat(again.whyReadOnly()).hasSize(1);
 
-        world.await(orders.change(server.id(), told -> told.withReadOnly(false), loop));
+        world.await(orders.update(server.id(), told -> told.withReadOnly(false), loop));
         world.runFor(Duration.ofSeconds(1));
         assertThat(offered).containsExactly("b1", "readonly");
         world.await(again.stop());

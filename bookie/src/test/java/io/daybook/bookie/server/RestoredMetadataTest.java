@@ -14,17 +14,17 @@ import io.daybook.ledger.Password;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.digest.EntryDigest;
 import io.daybook.ledger.digest.LedgerKeys;
-import io.daybook.ledger.metadata.BookieIdentity;
+import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.CookieStore;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.LedgerRanges;
 import io.daybook.ledger.metadata.MetadataUri;
-import io.daybook.ledger.metadata.RepairMarks;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
@@ -282,7 +282,7 @@ final class RestoredMetadataTest {
 
         restore(backup, during);
 
-        assertThat(world.await(new CookieStore(admin.metaStore(), cluster).bookies(loop)))
+        assertThat(world.await(new BookieRegistry(admin.metaStore(), cluster).all(loop)))
                 .containsExactly(BOOKIE);
         node.crash();
         start();

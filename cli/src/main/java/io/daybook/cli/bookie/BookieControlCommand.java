@@ -9,12 +9,12 @@ import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -48,9 +48,9 @@ abstract class BookieControlCommand extends SingleBookieCommand {
                         "the cluster has no bookie %s; see 'daybook bookie list'".formatted(bookie));
             }
             prepare(connection);
-            BookieOrderStore orders = new BookieOrderStore(connection.store(), connection.layout());
-            BookieOrders now =
-                    orders.change(bookie, this::change, connection.loop()).join();
+            OperatorCommandStore orders = new OperatorCommandStore(connection.store(), connection.layout());
+            OperatorCommands now =
+                    orders.update(bookie, this::change, connection.loop()).join();
             String when = bookKeeperAdvice == null
                     ? ""
                     : !up ? " once it is up" : awaitApplied(registry, bookie, now, connection.loop()) ? "" : " soon";
@@ -60,7 +60,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
     }
 
     /** Waits briefly until the bookie registry shows a requested read-only state. Returns false after a timeout. */
-    private static boolean awaitApplied(BookieRegistry registry, BookieId bookie, BookieOrders now, Loop loop) {
+    private static boolean awaitApplied(BookieRegistry registry, BookieId bookie, OperatorCommands now, Loop loop) {
         Promise<Boolean> applied = loop.promise();
         Runnable checkRegistry = () -> {
             if (!now.readOnly() || registry.members().readOnly().containsKey(bookie)) {
@@ -78,7 +78,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
     /** Reads what {@link #change} needs from the cluster. */
     void prepare(Connection connection) {}
 
-    abstract BookieOrders change(BookieOrders before);
+    abstract OperatorCommands change(OperatorCommands before);
 
     /**
      * Returns how an operator gets the same effect on a BookKeeper bookie, which ignores these commands. Returns null
@@ -99,7 +99,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         private boolean off;
 
         @Override
-        BookieOrders change(BookieOrders before) {
+        OperatorCommands change(OperatorCommands before) {
             return before.withReadOnly(!off);
         }
 
@@ -134,7 +134,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         }
 
         @Override
-        BookieOrders change(BookieOrders before) {
+        OperatorCommands change(OperatorCommands before) {
             return choice.suspend || choice.resume
                     ? before.withGarbageCollection(choice.resume)
                     : before.withCollection();
@@ -206,7 +206,7 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         }
 
         @Override
-        BookieOrders change(BookieOrders before) {
+        OperatorCommands change(OperatorCommands before) {
             return before.withMaintenance(untilMillis);
         }
 

@@ -11,12 +11,12 @@ import io.daybook.cli.support.DryRunOptions;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
-import io.daybook.ledger.metadata.Cookie;
-import io.daybook.ledger.metadata.CookieStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
+import io.daybook.ledger.metadata.identity.Cookie;
+import io.daybook.ledger.metadata.identity.CookieStore;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -87,8 +87,8 @@ final class DecommissionCommand extends SingleBookieCommand {
                         ExitCode.REFUSED,
                         "bookie %s was started or changed during the command; run the command again".formatted(bookie));
             }
-            new BookieOrderStore(access.store(), access.store().cluster())
-                    .change(bookie, before -> BookieOrders.NONE, loop)
+            new OperatorCommandStore(access.store(), access.store().cluster())
+                    .update(bookie, before -> OperatorCommands.NONE, loop)
                     .join();
             System.err.printf("bookie %s is decommissioned; its directories may be deleted%n", bookie);
         }

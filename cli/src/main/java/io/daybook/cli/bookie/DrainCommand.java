@@ -12,9 +12,9 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.BookieOrderStore;
 import io.daybook.ledger.metadata.RegisteredBookie;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -62,8 +62,8 @@ final class DrainCommand extends SingleBookieCommand {
             Drain.Left all = survey(drain, bookie, access);
             if (!dryRun) {
                 if (registered.takesOrders()) {
-                    new BookieOrderStore(access.store(), access.store().cluster())
-                            .change(
+                    new OperatorCommandStore(access.store(), access.store().cluster())
+                            .update(
                                     bookie,
                                     before -> before.withReadOnly(true),
                                     access.home().loop())
@@ -79,8 +79,8 @@ final class DrainCommand extends SingleBookieCommand {
 
     /** Fails the command if repair is switched off, because no ledger would be copied. */
     static void checkRepairIsOn(RepairAccess access) {
-        if (!new RepairSwitch(access.store(), access.store().cluster())
-                .on(access.home().loop())
+        if (!new RepairSettings(access.store(), access.store().cluster())
+                .isEnabled(access.home().loop())
                 .join()) {
             throw new CommandFailure(
                     ExitCode.REFUSED,

@@ -8,7 +8,7 @@ import io.daybook.cli.support.DryRunOptions;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.BookieOrderStore;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -51,8 +51,8 @@ final class RecoverCommand extends SingleBookieCommand {
             return false;
         }
         DrainCommand.checkRepairIsOn(access);
-        new BookieOrderStore(access.store(), access.store().cluster())
-                .change(
+        new OperatorCommandStore(access.store(), access.store().cluster())
+                .update(
                         bookie,
                         // End any maintenance window, which would delay the repair.
                         before -> before.withReadOnly(permanent || before.readOnly())

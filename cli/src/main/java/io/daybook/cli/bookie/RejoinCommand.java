@@ -15,8 +15,8 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.BookieIdentity;
-import io.daybook.ledger.metadata.BookieOrderStore;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -102,8 +102,8 @@ final class RejoinCommand implements Callable<Integer> {
     }
 
     private static void storePermission(BookieId bookie, String revision, Connection connection) {
-        new BookieOrderStore(connection.store(), connection.layout())
-                .change(bookie, before -> before.withRejoin(revision), connection.loop())
+        new OperatorCommandStore(connection.store(), connection.layout())
+                .update(bookie, before -> before.withRejoin(revision), connection.loop())
                 .join();
     }
 

@@ -13,9 +13,9 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RegisteredBookie;
-import io.daybook.ledger.metadata.RepairNotes;
-import io.daybook.ledger.metadata.ScrubState;
-import io.daybook.ledger.metadata.ScrubState.Phase;
+import io.daybook.ledger.metadata.repair.BookieStateStore;
+import io.daybook.ledger.metadata.repair.ScrubState;
+import io.daybook.ledger.metadata.repair.ScrubState.Phase;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -94,7 +94,7 @@ final class ScrubCommand extends SingleBookieCommand {
 
     /** Polls until the scrub has ended or {@code stopCondition} accepts its state. */
     private static ScrubState await(RepairAccess access, BookieId bookie, Predicate<ScrubState> stopCondition) {
-        RepairNotes<ScrubState> states =
+        BookieStateStore<ScrubState> states =
                 ScrubState.in(access.store(), access.store().cluster());
         Loop loop = access.home().loop();
         while (true) {

@@ -15,9 +15,9 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.CopyRisks;
 import io.daybook.ledger.metadata.MalformedMetadataException;
-import io.daybook.ledger.metadata.RepairReason;
+import io.daybook.ledger.metadata.repair.CopyRisks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -104,7 +104,9 @@ public final class AuditCommand extends ConnectedCommand {
                                     mark.ledger(),
                                     mark.ledger(),
                                     bookie,
-                                    reasons.stream().map(RepairReason::words).collect(Collectors.joining(", ")),
+                                    reasons.stream()
+                                            .map(RepairReason::description)
+                                            .collect(Collectors.joining(", ")),
                                     mark.sinceMillis() == 0 ? "" : Instant.ofEpochMilli(mark.sinceMillis()),
                                     mark.obstacle())));
             table.print(System.out, output.json());

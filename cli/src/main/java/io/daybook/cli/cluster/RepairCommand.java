@@ -7,7 +7,7 @@ import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -55,13 +55,13 @@ final class RepairCommand extends ConnectedCommand {
 
     @Override
     protected int run(Connection connection) {
-        RepairSwitch repair = new RepairSwitch(connection.store(), connection.layout());
+        RepairSettings repair = new RepairSettings(connection.store(), connection.layout());
         Loop loop = connection.loop();
         if (choice.lostAfter != null) {
-            repair.change(choice.lostAfter, loop).join();
+            repair.setDelay(choice.lostAfter, loop).join();
             System.err.printf("a bookie counts as lost after %s%n", Durations.format(choice.lostAfter));
         } else {
-            repair.turn(choice.on, loop).join();
+            repair.setEnabled(choice.on, loop).join();
             System.err.printf("repair is %s%n", choice.on ? "on" : "off");
         }
         return ExitCode.OK;

@@ -8,7 +8,7 @@ import io.daybook.base.tls.TlsSettings;
 import io.daybook.bookie.disk.Layout;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.ledger.metadata.BookieIdentity;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BookieRegistry implements AutoCloseable {
     private final MetaStore store;
-    private final SettledWrites writes;
-    private final CookieStore cookies;
+    private final ConditionalWrites writes;
+    private final String cookies;
     private final String root;
 
     private volatile @Nullable LiveMembership live;
 
     public BookieRegistry(MetaStore store, ClusterLayout layout) {
         this.store = store;
-        this.writes = new SettledWrites(store);
-        this.cookies = new CookieStore(store, layout);
+        this.writes = new ConditionalWrites(store);
+        this.cookies = layout.root() + "/cookies";
         this.root = layout.root() + "/available";
     }
 
@@ -102,7 +102,13 @@ public final class BookieRegistry implements AutoCloseable {
 
     /** All bookies that ever joined and were not decommissioned, up or not: those with a cookie. */
     public Promise<List<BookieId>> all(Loop loop) {
-        return cookies.bookies(loop);
+        return store.children(cookies, loop)
+                .thenApply(names -> names == null
+                        ? List.of()
+                        : names.stream()
+                                .filter(BookieId::valid)
+                                .map(BookieId::new)
+                                .toList());
     }
 
     // ---- for bookies
@@ -115,7 +121,7 @@ public final class BookieRegistry implements AutoCloseable {
     public Promise<Boolean> register(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         byte[] data = info.encode();
         String path = path(bookie, readOnly);
-        SettledWrites.Claim claim = (node, replyLost) -> own(node) && Arrays.equals(node.data(), data);
+        ConditionalWrites.OwnWriteCheck claim = (node, replyLost) -> own(node) && Arrays.equals(node.data(), data);
         return Async.on(
                 loop,
                 () -> (readOnly ? writes.ensure(root + "/readonly", loop) : Steps.nothing(loop))

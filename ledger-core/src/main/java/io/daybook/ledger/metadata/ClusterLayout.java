@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param root path of the ledgers root
  * @param tree how ledger nodes are named
  * @param instanceId a random text that tells this cluster from one made later at the same place; null if an ancient cluster has none
- * @param ownRoot path of the nodes that stock software does not know; see {@link OwnRoot}
+ * @param ownRoot path of the nodes that stock software does not know; see {@link ExtensionRoot}
  * @hidden
  */
 @Internal
@@ -34,7 +34,7 @@ public record ClusterLayout(
 
     /** A cluster that keeps Daybook's own nodes below its ledgers root. */
     public ClusterLayout(String root, LedgerTree tree, @Nullable String instanceId) {
-        this(root, tree, instanceId, OwnRoot.below(root));
+        this(root, tree, instanceId, ExtensionRoot.below(root));
     }
 
     /**
@@ -85,12 +85,12 @@ public record ClusterLayout(
                                         "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
                                                 .formatted(uri, tree.uriName(), tree.uriName()));
                             }
-                            return new SettledWrites(store)
+                            return new ConditionalWrites(store)
                                     .ensure(root + "/available/readonly", loop)
                                     .thenCompose(made -> store.get(root + "/INSTANCEID", loop))
                                     .thenCompose(node -> {
                                         String instance = node == null ? null : instanceId(root, node.data());
-                                        return new OwnRoot(store, root, loop)
+                                        return new ExtensionRoot(store, root, loop)
                                                 .find(instance)
                                                 .thenApply(own -> new ClusterLayout(root, tree, instance, own));
                                     });
@@ -122,7 +122,7 @@ public record ClusterLayout(
 
     private static Promise<Void> ensureParent(MetaStore store, String root, Loop loop) {
         int end = root.lastIndexOf('/');
-        return end == 0 ? Steps.nothing(loop) : new SettledWrites(store).ensure(root.substring(0, end), loop);
+        return end == 0 ? Steps.nothing(loop) : new ConditionalWrites(store).ensure(root.substring(0, end), loop);
     }
 
     private static Promise<Void> skeleton(MetaStore store, String root, byte[] instance, Loop loop) {
@@ -131,14 +131,14 @@ public record ClusterLayout(
                 new Op.Create(root + "/available", EMPTY, Mode.PERSISTENT),
                 new Op.Create(root + "/available/readonly", EMPTY, Mode.PERSISTENT),
                 new Op.Create(root + "/INSTANCEID", instance, Mode.PERSISTENT));
-        return new SettledWrites(store)
+        return new ConditionalWrites(store)
                 .multi(nodes, root + "/INSTANCEID", node -> node != null && Arrays.equals(node.data(), instance), loop);
     }
 
     private static Promise<LedgerTree> recordTree(MetaStore store, String root, LedgerTree tree, Loop loop) {
         byte[] data = LayoutFormat.encode(tree);
-        return new SettledWrites(store)
-                .create(root + "/LAYOUT", data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
+        return new ConditionalWrites(store)
+                .create(root + "/LAYOUT", data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop)
                 .thenApply(outcome -> outcome instanceof WriteOutcome.Conflict first
                         ? LayoutFormat.decode(first.current().data()) // the caller compares
                         : tree);

@@ -56,7 +56,7 @@ public final class DamagedEntries {
      *
      * @param lost last id by first id of each range
      */
-    public static LedgerMetadata note(LedgerMetadata record, SortedMap<Long, Long> lost) {
+    public static LedgerMetadata withLostEntries(LedgerMetadata record, SortedMap<Long, Long> lost) {
         if (lost.isEmpty() || record.formatVersion() < FIRST_FORMAT_WITH_CUSTOM) {
             return record;
         }

@@ -34,7 +34,7 @@ public final class Heartbeats {
     private static final String HIGHEST_LEDGER = "highest-ledger";
 
     private final MetaStore store;
-    private final SettledWrites writes;
+    private final ConditionalWrites writes;
     private final String parent;
     private final String registry;
 
@@ -49,7 +49,7 @@ public final class Heartbeats {
 
     public Heartbeats(MetaStore store, ClusterLayout layout) {
         this.store = store;
-        this.writes = new SettledWrites(store);
+        this.writes = new ConditionalWrites(store);
         this.parent = layout.ownRoot() + "/heartbeats";
         this.registry = layout.root() + "/available";
     }
@@ -82,7 +82,11 @@ public final class Heartbeats {
                 ? writes.cas(path(bookie), data, last.version(), loop)
                 : writes.ensure(parent, loop)
                         .thenCompose(created -> writes.create(
-                                path(bookie), data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop));
+                                path(bookie),
+                                data,
+                                Mode.PERSISTENT,
+                                ConditionalWrites.OwnWriteCheck.sameBytes(data),
+                                loop));
         return write.thenApply(outcome ->
                 outcome instanceof WriteOutcome.Applied applied ? new Versioned<>(next, applied.version()) : null);
     }

@@ -41,7 +41,7 @@ public final class LedgerIdGenerator {
     private static final int SKIPPED_MAX = 1_000_000;
 
     private final MetaStore store;
-    private final SettledWrites writes;
+    private final ConditionalWrites writes;
     private final ClusterLayout layout;
 
     private final AtomicLong highestIssued = new AtomicLong(-1);
@@ -55,7 +55,7 @@ public final class LedgerIdGenerator {
 
     public LedgerIdGenerator(MetaStore store, ClusterLayout layout) {
         this.store = store;
-        this.writes = new SettledWrites(store);
+        this.writes = new ConditionalWrites(store);
         this.layout = layout;
         this.heartbeats = new Heartbeats(store, layout);
         this.trustedSession = store.sessionId();

@@ -30,7 +30,7 @@ public final class LedgerMetadataStore {
     private static final int ID_ATTEMPTS_MAX = 64; // each failure is an id that somebody chose by hand
 
     private final MetaStore store;
-    private final SettledWrites writes;
+    private final ConditionalWrites writes;
     private final ClusterLayout layout;
     private final Tombstones tombstones;
     private final LedgerIdGenerator ids;
@@ -40,7 +40,7 @@ public final class LedgerMetadataStore {
 
     public LedgerMetadataStore(MetaStore store, ClusterLayout layout, Entropy entropy) {
         this.store = store;
-        this.writes = new SettledWrites(store);
+        this.writes = new ConditionalWrites(store);
         this.layout = layout;
         this.tombstones = new Tombstones(store, layout, entropy);
         this.ids = new LedgerIdGenerator(store, layout);
@@ -60,8 +60,8 @@ public final class LedgerMetadataStore {
     }
 
     /** Notes of {@code kind} about ledgers, beside their records. */
-    public SideRecords notes(String kind) {
-        return new SideRecords(store, layout, kind);
+    public LedgerNotes notes(String kind) {
+        return new LedgerNotes(store, layout, kind);
     }
 
     /** Makes the record of a new ledger under an id never used before (R3), with a creation token of its own. */
@@ -205,7 +205,7 @@ public final class LedgerMetadataStore {
     /** The ids of all ledgers that existed throughout the call, ascending; ledgers made or removed meanwhile may be among them. Complete or failed. */
     public Promise<long[]> list(Loop loop) {
         return Async.on(loop, () -> {
-            Promise<long[]> ids = new LedgerWalk(store, layout, loop).ids();
+            Promise<long[]> ids = new LedgerListing(store, layout, loop).ids();
             return Steps.after(
                     ids,
                     (found, failure) -> failure == null

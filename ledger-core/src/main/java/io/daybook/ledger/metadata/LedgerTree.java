@@ -149,7 +149,7 @@ public enum LedgerTree {
     abstract List<Integer> shape(String top);
 
     /** Whether {@code text} is {@code count} ASCII digits. */
-    static boolean digits(CharSequence text, int count) {
+    public static boolean digits(CharSequence text, int count) {
         return text.length() == count && text.chars().allMatch(c -> c >= '0' && c <= '9');
     }
 
@@ -168,7 +168,7 @@ public enum LedgerTree {
                 + digits.substring(11, 15) + "/L" + digits.substring(15);
     }
 
-    static String padded(long value, int width) {
+    public static String padded(long value, int width) {
         String digits = Long.toString(value);
         return "0".repeat(Math.max(0, width - digits.length())) + digits;
     }

@@ -53,7 +53,7 @@ public record RegisteredBookie(
         return features().contains(feature);
     }
 
-    /** Whether it reads the {@linkplain BookieOrders orders} of operators; a stock bookie knows of none. */
+    /** Whether it reads the commands of operators; a stock bookie knows of none. */
     public boolean takesOrders() {
         return !features().isEmpty();
     }

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Which confirmed entries of a ledger may lack copies (R45): a {@linkplain SideRecords note} beside its record, put there by writers for whoever repairs.
+ * Which confirmed entries of a ledger may lack copies (R45): a {@linkplain LedgerNotes note} beside its record, put there by writers for whoever repairs.
  * Bounded; each write is conditional and keeps what others have noted (R6).
  *
  * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link io.daybook.base.seam.MetaException} or {@link
@@ -19,10 +19,10 @@ import java.util.List;
 public final class RepairHintStore {
     private static final byte[] NOTHING = {};
 
-    private final SideRecords notes;
+    private final LedgerNotes notes;
 
     public RepairHintStore(MetaStore store, ClusterLayout layout) {
-        this.notes = new SideRecords(store, layout, "hints");
+        this.notes = new LedgerNotes(store, layout, "hints");
     }
 
     /** What is noted of a ledger, by fragment, slot and entry; empty if nothing is. */
@@ -33,17 +33,17 @@ public final class RepairHintStore {
     /** Adds hints to what is noted; nothing is written if all is known. */
     public Promise<Void> add(LedgerId ledger, List<RepairHint> hints, Loop loop) {
         List<RepairHint> added = List.copyOf(hints);
-        return notes.change(
+        return notes.update(
                 ledger, data -> RepairHintFormat.encode(RepairHintFormat.joined(decoded(ledger, data), added)), loop);
     }
 
     /** Takes {@code hints} out of what is noted; what was added to them meanwhile stays. */
-    public Promise<Void> forget(LedgerId ledger, Collection<RepairHint> hints, Loop loop) {
+    public Promise<Void> removeHints(LedgerId ledger, Collection<RepairHint> hints, Loop loop) {
         byte[] empty = RepairHintFormat.encode(List.of());
         return notes.read(ledger, loop)
                 .thenCompose(noted -> noted == null
                         ? Steps.nothing(loop)
-                        : notes.change(
+                        : notes.update(
                                 ledger,
                                 data -> {
                                     List<RepairHint> left = new ArrayList<>(decoded(ledger, data));

@@ -25,12 +25,12 @@ public final class RestoreReports {
     private static final int PARALLELISM = 16;
 
     private final MetaStore store;
-    private final SettledWrites writes;
+    private final ConditionalWrites writes;
     private final String parent;
 
     public RestoreReports(MetaStore store, ClusterLayout layout) {
         this.store = store;
-        this.writes = new SettledWrites(store);
+        this.writes = new ConditionalWrites(store);
         this.parent = layout.ownRoot() + "/restored";
     }
 
@@ -56,7 +56,8 @@ public final class RestoreReports {
         byte[] data = report.encode();
         return store.getLinearizable(path, loop)
                 .thenCompose(node -> node == null
-                        ? writes.create(path, data, Mode.PERSISTENT, SettledWrites.Claim.sameBytes(data), loop)
+                        ? writes.create(
+                                path, data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop)
                         : writes.cas(path, data, node.version(), loop))
                 .thenCompose(outcome ->
                         outcome instanceof WriteOutcome.Applied ? loop.<Void>completed(null) : publish(report, loop));

@@ -8,36 +8,36 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Helpers for chains of metadata operations. */
-final class Steps {
+public final class Steps {
     private Steps() {}
 
     /** Goes on after {@code step} whatever became of it; {@code next} sees the unwrapped failure, or null. */
-    static <T extends @Nullable Object, R extends @Nullable Object> Promise<R> after(
+    public static <T extends @Nullable Object, R extends @Nullable Object> Promise<R> after(
             Promise<T> step, BiFunction<@Nullable T, @Nullable Throwable, Promise<R>> next) {
         return step.handle((value, failure) -> next.apply(value, failure == null ? null : Futures.cause(failure)))
                 .thenCompose(following -> following);
     }
 
-    static <T extends @Nullable Object> Promise<T> done(Loop loop, T value) {
+    public static <T extends @Nullable Object> Promise<T> done(Loop loop, T value) {
         Promise<T> promise = loop.promise();
         promise.complete(value);
         return promise;
     }
 
     /** A promise that is done and has nothing to tell. */
-    static Promise<Void> nothing(Loop loop) {
+    public static Promise<Void> nothing(Loop loop) {
         return done(loop, Boolean.TRUE).thenAccept(nothing -> {});
     }
 
     /** A promise that is done and has found nothing. */
-    static <T> Promise<@Nullable T> absent(Loop loop) {
+    public static <T> Promise<@Nullable T> absent(Loop loop) {
         Promise<@Nullable T> promise = loop.promise();
         promise.complete(null);
         return promise;
     }
 
     /** Why the store refused, or null if {@code failure} is not its answer. */
-    static MetaException.@Nullable Kind kind(@Nullable Throwable failure) {
+    public static MetaException.@Nullable Kind kind(@Nullable Throwable failure) {
         return failure != null && Futures.cause(failure) instanceof MetaException refused ? refused.kind() : null;
     }
 }

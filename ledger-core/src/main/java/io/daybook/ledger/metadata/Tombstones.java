@@ -25,13 +25,13 @@ public final class Tombstones {
     private static final Pattern ID = Pattern.compile("[0-9]{1,18}");
 
     private final MetaStore store;
-    private final SettledWrites writes;
+    private final ConditionalWrites writes;
     private final ClusterLayout layout;
     private final Entropy entropy;
 
     public Tombstones(MetaStore store, ClusterLayout layout, Entropy entropy) {
         this.store = store;
-        this.writes = new SettledWrites(store);
+        this.writes = new ConditionalWrites(store);
         this.layout = layout;
         this.entropy = entropy;
     }

@@ -5,7 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.metadata.SideRecords;
+import io.daybook.ledger.metadata.LedgerNotes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,12 +28,12 @@ public final class KeptTraces {
     /** Characters of one line; what is longer is cut. */
     private static final int LINE_MAX = 512;
 
-    private final SideRecords records;
+    private final LedgerNotes records;
     private final Loop loop;
     private final Map<LedgerId, Promise<Void>> underWay = new LinkedHashMap<>(); // the last of each ledger
     private long lost; // traces that could not be kept
 
-    KeptTraces(SideRecords records, Loop loop) {
+    KeptTraces(LedgerNotes records, Loop loop) {
         this.records = records;
         this.loop = loop;
     }
@@ -47,7 +47,7 @@ public final class KeptTraces {
         List<String> fresh = new ArrayList<>();
         fresh.add(Instant.ofEpochMilli(loop.clock().millis()) + " " + who);
         decisions.forEach(decision -> fresh.add("  " + line(decision)));
-        Promise<Void> keeping = records.change(trace.ledger(), old -> merged(old, fresh), loop);
+        Promise<Void> keeping = records.update(trace.ledger(), old -> merged(old, fresh), loop);
         underWay.put(trace.ledger(), keeping);
         Futures.whenDone(keeping, loop, (kept, failure) -> {
             underWay.remove(trace.ledger(), keeping);

@@ -16,6 +16,8 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.Password;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.metadata.identity.Cookie;
+import io.daybook.ledger.metadata.identity.CookieStore;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
@@ -174,7 +176,8 @@ final class LostRepliesTest {
             assertThat(world.await(cookies.create(second, loop))).isInstanceOf(WriteOutcome.Conflict.class);
             assertThat(world.await(cookies.update(second, 0, loop))).isEqualTo(new WriteOutcome.Applied(1));
             assertThat(world.await(cookies.read(BOOKIE, loop))).isEqualTo(new Versioned<>(second, 1));
-            assertThat(world.await(cookies.bookies(loop))).containsExactly(BOOKIE);
+            assertThat(world.await(new BookieRegistry(store, cluster).all(loop)))
+                    .containsExactly(BOOKIE);
             assertThat(world.await(cookies.delete(BOOKIE, 0, loop))).isInstanceOf(WriteOutcome.Conflict.class);
             world.await(cookies.delete(BOOKIE, 1, loop));
             assertThat(world.await(cookies.read(BOOKIE, loop))).isNull();

@@ -7,6 +7,8 @@ import io.daybook.fuzz.Target;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.RepairHint;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.identity.Cookie;
 import io.daybook.vectors.Vector;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Golden data made by stock BookKeeper: a reader for the JSON files below {@code vectors}. */
-final class Vectors {
+public final class Vectors {
     private final String text;
     private int at;
 
@@ -20,7 +20,7 @@ final class Vectors {
     }
 
     /** The objects of the array {@code member} in {@code vectors/file.json}. */
-    static List<Map<String, Object>> of(String file, String member) {
+    public static List<Map<String, Object>> of(String file, String member) {
         try (InputStream in = Vectors.class.getResourceAsStream("/vectors/" + file + ".json")) {
             Vectors reader = new Vectors(new String(in.readAllBytes(), StandardCharsets.UTF_8));
             return maps(map(reader.value()).get(member));

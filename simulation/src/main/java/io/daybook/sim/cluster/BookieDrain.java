@@ -6,7 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.bookie.repair.Drain;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.BookieOrderStore;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.sim.SimNode;
 import java.time.Duration;
 import java.util.Objects;
@@ -49,8 +49,8 @@ final class BookieDrain {
 
     private Promise<Void> poll() {
         return connect()
-                .thenCompose(opened -> new BookieOrderStore(opened.store(), cluster.layout())
-                        .change(bookie.id(), orders -> orders.withReadOnly(true), loop)
+                .thenCompose(opened -> new OperatorCommandStore(opened.store(), cluster.layout())
+                        .update(bookie.id(), orders -> orders.withReadOnly(true), loop)
                         .thenCompose(ordered -> new Drain(opened, bookie.id()).step(false)))
                 .thenAccept(found -> {
                     left = found;

@@ -15,7 +15,7 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;

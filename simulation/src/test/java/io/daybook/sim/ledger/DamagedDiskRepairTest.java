@@ -16,9 +16,9 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.CopyRisks;
-import io.daybook.ledger.metadata.RepairNotes;
-import io.daybook.ledger.metadata.ScrubState;
+import io.daybook.ledger.metadata.repair.BookieStateStore;
+import io.daybook.ledger.metadata.repair.CopyRisks;
+import io.daybook.ledger.metadata.repair.ScrubState;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -54,7 +54,7 @@ final class DamagedDiskRepairTest {
             operator.loop("main"),
             operator.entropy()));
     private final CopyAudit audit = new CopyAudit(access);
-    private final RepairNotes<ScrubState> scrubs = ScrubState.in(operator.metaStore(), cluster.layout);
+    private final BookieStateStore<ScrubState> scrubs = ScrubState.in(operator.metaStore(), cluster.layout);
     private final Map<BookieId, BookieServer> servers = new TreeMap<>();
 
     @BeforeEach
@@ -246,7 +246,7 @@ final class DamagedDiskRepairTest {
         LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
         wipe(D1);
         world.runFor(SOON);
-        world.await(cluster.marks.done(cluster.mark(ledger), cluster.loop));
+        world.await(cluster.marks.remove(cluster.mark(ledger), cluster.loop));
 
         world.runFor(Duration.ofMinutes(1));
 

@@ -9,8 +9,8 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.Replication;
-import io.daybook.ledger.metadata.RepairReason;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.repair.RepairReason;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.sim.SimWorld;
 import io.netty.util.ResourceLeakDetector;
 import java.time.Duration;
@@ -62,17 +62,17 @@ final class DurableAuditTest {
     void aBookieThatWasWipedWhileRepairWasOffIsRefilledByTheNextAuditor() {
         RepairedCluster cluster = new RepairedCluster(3);
         LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        RepairSwitch repair = new RepairSwitch(cluster.world.node("admin").metaStore(), cluster.layout);
+        RepairSettings repair = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
-        cluster.world.await(repair.turn(false, cluster.loop));
+        cluster.world.await(repair.setEnabled(false, cluster.loop));
         wipe(cluster, B2);
         cluster.world.runFor(SOON);
         cluster.world.node("m1").crash();
         cluster.repair(LATER);
         cluster.world.runFor(LATER);
 
-        cluster.world.await(repair.turn(true, cluster.loop));
+        cluster.world.await(repair.setEnabled(true, cluster.loop));
         cluster.world.runFor(SOON);
 
         assertThat(cluster.entries(B2, ledger)).hasSize(5);
@@ -179,7 +179,7 @@ final class DurableAuditTest {
 
         cluster.world.await(cluster.marks.add(ledger, List.of(B2), RepairReason.LEAVING, 0, cluster.loop));
 
-        assertThat(cluster.world.await(cluster.marks.done(inFlight, cluster.loop)))
+        assertThat(cluster.world.await(cluster.marks.remove(inFlight, cluster.loop)))
                 .isFalse();
     }
 }

@@ -7,7 +7,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.RepairLocks;
+import io.daybook.ledger.metadata.repair.RepairLocks;
 import io.daybook.sim.SimNode;
 import java.time.Duration;
 import java.util.Map;

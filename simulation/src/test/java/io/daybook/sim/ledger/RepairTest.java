@@ -19,7 +19,7 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.DamagedEntries;
-import io.daybook.ledger.metadata.RepairSwitch;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.sim.SimWorld;
 import io.netty.util.ResourceLeakDetector;
 import java.time.Duration;
@@ -554,8 +554,8 @@ final class RepairTest {
         cluster.world.runFor(LATER);
         assertThat(cluster.record(ledger).lastFragment().bookies()).contains(lost);
 
-        RepairSwitch power = new RepairSwitch(cluster.world.node("admin").metaStore(), cluster.layout);
-        cluster.world.await(power.change(Duration.ofDays(1), cluster.loop));
+        RepairSettings power = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
+        cluster.world.await(power.setDelay(Duration.ofDays(1), cluster.loop));
         cluster.world.runFor(SOON);
 
         assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(lost);
@@ -596,14 +596,14 @@ final class RepairTest {
         RepairedCluster cluster = new RepairedCluster(4);
         LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
         BookieId lost = cluster.record(ledger).lastFragment().bookies().get(0);
-        RepairSwitch power = new RepairSwitch(cluster.world.node("admin").metaStore(), cluster.layout);
-        cluster.world.await(power.turn(false, cluster.loop));
+        RepairSettings power = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
+        cluster.world.await(power.setEnabled(false, cluster.loop));
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
         cluster.world.runFor(LATER);
         assertThat(cluster.marked()).isEmpty();
 
-        cluster.world.await(power.turn(true, cluster.loop));
+        cluster.world.await(power.setEnabled(true, cluster.loop));
         cluster.world.runFor(SOON);
 
         assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(lost);

@@ -21,15 +21,15 @@ import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.BookieOrderStore;
-import io.daybook.ledger.metadata.BookieOrders;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.DamagedEntries;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
-import io.daybook.ledger.metadata.RepairMark;
-import io.daybook.ledger.metadata.RepairMarks;
-import io.daybook.ledger.metadata.RepairReason;
 import io.daybook.ledger.metadata.Tombstones;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
+import io.daybook.ledger.metadata.repair.RepairMark;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
@@ -97,8 +97,8 @@ final class RepairedCluster {
         return bookie.id();
     }
 
-    void order(BookieId bookie, UnaryOperator<BookieOrders> change) {
-        world.await(new BookieOrderStore(world.node("admin").metaStore(), layout).change(bookie, change, loop));
+    void order(BookieId bookie, UnaryOperator<OperatorCommands> change) {
+        world.await(new OperatorCommandStore(world.node("admin").metaStore(), layout).update(bookie, change, loop));
     }
 
     /** Somebody empties {@code bookie}; what that asks of metadata is not counted. */
@@ -198,7 +198,7 @@ final class RepairedCluster {
     LedgerId closed(List<Fragment> fragments, long lastEntry) {
         LedgerMetadata record = unwritten().withFragments(fragments).withClosed(lastEntry, 0);
         SortedMap<Long, Long> lost = lastEntry < 0 ? new TreeMap<>() : new TreeMap<>(Map.of(0L, lastEntry));
-        return world.await(records.create(DamagedEntries.note(record, lost), loop))
+        return world.await(records.create(DamagedEntries.withLostEntries(record, lost), loop))
                 .id();
     }
 

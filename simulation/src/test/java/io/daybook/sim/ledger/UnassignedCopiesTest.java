@@ -47,7 +47,7 @@ final class UnassignedCopiesTest {
         LedgerId ledger = cluster.sealed(new Replication(3, 2, 2), 7);
         List<BookieId> holders = nameOtherBookies(ledger);
         if (notedAsLost) {
-            change(ledger, metadata -> DamagedEntries.note(metadata, new TreeMap<>(Map.of(0L, 6L))));
+            change(ledger, metadata -> DamagedEntries.withLostEntries(metadata, new TreeMap<>(Map.of(0L, 6L))));
         }
 
         assertThat(lastCopies(ledger, holders))

@@ -1,0 +1,90 @@
+package io.daybook.ledger.metadata;
+
+import com.google.protobuf.TextFormat;
+import com.google.protobuf.UninitializedMessageException;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.metadata.proto.IdentityRecord;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds where a cluster keeps the nodes that stock software does not know: identities of bookies, tombstones, notes about ledgers.
+ *
+ * <p>That is {@code <ledgers root>-daybook/<instance id>}: beside the ledgers root, because stock {@code nukeexistingcluster} refuses a root with unknown
+ * nodes, and one folder for each instance, because ledger ids begin at 0 again when a cluster is made anew at the same place, and what was noted of a
+ * ledger must not be taken for a note about another one of its number. Clusters that have {@code <ledgers root>/daybook} keep it; one that stock {@code
+ * metaformat} left behind names bookies of another instance, and is passed over. Format: docs/formats/metadata.md.
+ */
+final class ExtensionRoot {
+    private final MetaStore store;
+    private final ConditionalWrites writes;
+    private final String root;
+    private final Loop loop;
+
+    ExtensionRoot(MetaStore store, String root, Loop loop) {
+        this.store = store;
+        this.writes = new ConditionalWrites(store);
+        this.root = root;
+        this.loop = loop;
+    }
+
+    /** The place below the ledgers root. */
+    static String below(String root) {
+        return root + "/daybook";
+    }
+
+    /**
+     * The place of the cluster {@code instance}, made if there is none; an ancient cluster without an instance id has it below its root. To be called after a
+     * linearizable read.
+     */
+    Promise<String> find(@Nullable String instance) {
+        if (instance == null) {
+            return Steps.done(loop, below(root));
+        }
+        String beside = root + "-daybook/" + instance;
+        return store.get(beside, loop).thenCompose(node -> {
+            if (node != null) {
+                return Steps.done(loop, beside);
+            }
+            return isInUseBelow(instance)
+                    .thenCompose(used -> used
+                            ? Steps.done(loop, below(root))
+                            : writes.ensure(beside, loop).thenApply(made -> beside));
+        });
+    }
+
+    private Promise<Boolean> isInUseBelow(String instance) {
+        return store.get(below(root), loop)
+                .thenCompose(node -> node == null
+                        ? Steps.done(loop, false)
+                        : store.children(below(root) + "/bookies", loop)
+                                .thenCompose(bookies -> bookies == null || bookies.isEmpty()
+                                        ? Steps.done(loop, true)
+                                        : namesOneOf(instance, bookies, 0)));
+    }
+
+    private Promise<Boolean> namesOneOf(String instance, List<String> bookies, int index) {
+        if (index == bookies.size()) {
+            return Steps.done(loop, false);
+        }
+        return store.get(below(root) + "/bookies/" + bookies.get(index), loop)
+                .thenCompose(node -> node != null && isOf(instance, node.data())
+                        ? Steps.done(loop, true)
+                        : namesOneOf(instance, bookies, index + 1));
+    }
+
+    /** An unreadable identity counts as a match: it may belong to this cluster, and identities must not be lost. */
+    private static boolean isOf(String instance, byte[] identity) {
+        String text = new String(identity, StandardCharsets.UTF_8);
+        try {
+            return !text.startsWith("1\n")
+                    || instance.equals(TextFormat.parse(text.substring(2), IdentityRecord.class)
+                            .getInstanceId());
+        } catch (TextFormat.ParseException | UninitializedMessageException unreadable) {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.daybook.ledger.metadata.identity;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.ledger.metadata.Steps;
+import io.daybook.ledger.metadata.WriteOutcome;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where each bookie listened last, also while it is down: tells people which machine a bookie is, and a machine whose disks are empty which bookie it was. A bookie
+ * that never noted it, as those of BookKeeper, is taken to be at the address that its id is. Format: docs/formats/metadata.md, section 2.
+ *
+ * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link io.daybook.base.seam.MetaException}.
+ */
+public final class BookieAddresses {
+    private static final String HEADER = "1\n";
+
+    private final MetaStore store;
+    private final ConditionalWrites writes;
+    private final BookieRegistry registry;
+    private final String folder;
+
+    public BookieAddresses(MetaStore store, ClusterLayout layout) {
+        this.store = store;
+        this.writes = new ConditionalWrites(store);
+        this.registry = new BookieRegistry(store, layout);
+        this.folder = layout.ownRoot() + "/addresses";
+    }
+
+    /** Notes that {@code bookie} listens at {@code address} now; writes nothing if that is known. */
+    public Promise<Void> publish(BookieId bookie, HostPort address, Loop loop) {
+        String path = path(bookie);
+        byte[] data = (HEADER + address).getBytes(StandardCharsets.UTF_8);
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path, loop).thenCompose(node -> {
+                    if (node != null && Arrays.equals(node.data(), data)) {
+                        return Steps.nothing(loop);
+                    }
+                    Promise<WriteOutcome> write = node != null
+                            ? writes.cas(path, data, node.version(), loop)
+                            : writes.ensure(folder, loop)
+                                    .thenCompose(there -> writes.create(
+                                            path,
+                                            data,
+                                            Mode.PERSISTENT,
+                                            ConditionalWrites.OwnWriteCheck.sameBytes(data),
+                                            loop));
+                    return write.thenAccept(
+                            done -> {}); // who else writes it is a second process of this bookie: one of them ends
+                }));
+    }
+
+    /** The last address of each bookie that the cluster knows, up or not; those of which none is known are left out. */
+    public Promise<SortedMap<BookieId, HostPort>> all(Loop loop) {
+        return Async.on(loop, () -> registry.all(loop).thenCompose(known -> of(known, loop)));
+    }
+
+    /** The bookies that the cluster knows whose last address this is, in the order of their ids: one at most, unless one took the place of another that was not decommissioned. */
+    public Promise<List<BookieId>> at(HostPort address, Loop loop) {
+        return all(loop)
+                .thenApply(known -> known.entrySet().stream()
+                        .filter(each -> each.getValue().equals(address))
+                        .map(SortedMap.Entry::getKey)
+                        .toList());
+    }
+
+    private Promise<SortedMap<BookieId, HostPort>> of(List<BookieId> known, Loop loop) {
+        SortedMap<BookieId, HostPort> found = new TreeMap<>();
+        Promise<SortedMap<BookieId, HostPort>> all = Steps.done(loop, Collections.unmodifiableSortedMap(found));
+        for (BookieId bookie : known) {
+            all = all.thenCompose(before -> store.get(path(bookie), loop).thenApply(node -> {
+                HostPort address = parse(
+                        node == null
+                                ? bookie.value()
+                                : new String(node.data(), StandardCharsets.UTF_8).replaceFirst(HEADER, ""));
+                if (address != null) {
+                    found.put(bookie, address);
+                }
+                return before;
+            }));
+        }
+        return all;
+    }
+
+    private static @Nullable HostPort parse(String text) {
+        try {
+            return HostPort.parse(text);
+        } catch (IllegalArgumentException none) {
+            return null;
+        }
+    }
+
+    private String path(BookieId bookie) {
+        return folder + "/" + bookie;
+    }
+}

@@ -1,0 +1,52 @@
+package io.daybook.ledger.metadata.repair;
+
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.metadata.BookieServiceInfo;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * What auditors know about one bookie. It is stored in metadata, so that a new auditor continues the work of the
+ * previous one.
+ *
+ * @param incarnation the incarnation whose data loss has been handled: the bookie's ledgers were marked after it had
+ *     registered with this incarnation
+ * @param downFor how long auditors have seen the bookie down, measured with their monotonic clocks
+ * @param delayVersion the version of the cluster's lost-after delay when the bookie was first seen down, or -1 if it is
+ *     up
+ * @param lost whether the bookie counts as lost, so that ledgers may be marked because of it
+ */
+public record AuditState(long incarnation, Duration downFor, int delayVersion, boolean lost) {
+    /** The incarnation of a bookie that has never lost data. */
+    public static final long FIRST_INCARNATION = 1;
+
+    /** Returns the store of these values. */
+    public static BookieStateStore<AuditState> in(MetaStore store, ClusterLayout layout) {
+        return new BookieStateStore<>(
+                store,
+                layout.ownRoot() + "/audit",
+                fields -> new AuditState(
+                        fields.number("incarnation", FIRST_INCARNATION),
+                        Duration.ofMillis(fields.number("down-millis", 0)),
+                        (int) fields.number("delay-version", -1),
+                        Boolean.parseBoolean(fields.text("lost", "false"))),
+                state -> Map.of(
+                        "incarnation", state.incarnation,
+                        "down-millis", state.downFor.toMillis(),
+                        "delay-version", state.delayVersion,
+                        "lost", state.lost));
+    }
+
+    /** Returns the state of a bookie that is up, and whose ledgers need no further marks. */
+    public static AuditState up(long incarnation) {
+        return new AuditState(incarnation, Duration.ZERO, -1, false);
+    }
+
+    /** Returns the incarnation in a bookie's registration. A BookKeeper bookie always has the first one. */
+    public static long incarnationOf(RegisteredBookie bookie) {
+        String published = bookie.properties().getOrDefault(BookieServiceInfo.INCARNATION, "");
+        return published.matches("[0-9]{1,18}") ? Long.parseLong(published) : FIRST_INCARNATION;
+    }
+}

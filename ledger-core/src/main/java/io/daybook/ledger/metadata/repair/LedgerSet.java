@@ -1,0 +1,65 @@
+package io.daybook.ledger.metadata.repair;
+
+import java.util.BitSet;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
+
+/** Ids of many ledgers in little memory: a bit for each where they are close together, as they mostly are. Belongs to one loop. */
+public final class LedgerSet {
+    private static final int BITS = 10; // of an id, within a block
+
+    private final TreeMap<Long, BitSet> blocks = new TreeMap<>();
+
+    public void add(long ledger) {
+        blocks.computeIfAbsent(ledger >>> BITS, block -> new BitSet()).set(bit(ledger));
+    }
+
+    public void remove(long ledger) {
+        BitSet block = blocks.get(ledger >>> BITS);
+        if (block != null) {
+            block.clear(bit(ledger));
+            if (block.isEmpty()) {
+                blocks.remove(ledger >>> BITS);
+            }
+        }
+    }
+
+    public boolean contains(long ledger) {
+        BitSet block = blocks.get(ledger >>> BITS);
+        return block != null && block.get(bit(ledger));
+    }
+
+    /** The smallest id; there must be one. */
+    public long first() {
+        Map.Entry<Long, BitSet> block = blocks.firstEntry();
+        return (block.getKey() << BITS) + block.getValue().nextSetBit(0);
+    }
+
+    /** Returns the largest id. The set must not be empty. */
+    public long last() {
+        Map.Entry<Long, BitSet> block = blocks.lastEntry();
+        return (block.getKey() << BITS) + block.getValue().length() - 1;
+    }
+
+    public boolean isEmpty() {
+        return blocks.isEmpty();
+    }
+
+    /** Removes the ids that are not {@code wanted}. */
+    public void retain(LongPredicate wanted) {
+        stream().filter(wanted.negate()).forEach(this::remove);
+    }
+
+    /** All ids, ascending, as of now. */
+    public LongStream stream() {
+        return LongStream.of(blocks.entrySet().stream()
+                .flatMapToLong(block -> block.getValue().stream().mapToLong(bit -> (block.getKey() << BITS) + bit))
+                .toArray());
+    }
+
+    private static int bit(long ledger) {
+        return (int) (ledger & ((1 << BITS) - 1));
+    }
+}

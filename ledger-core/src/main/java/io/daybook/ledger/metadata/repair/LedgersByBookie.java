@@ -1,0 +1,145 @@
+package io.daybook.ledger.metadata.repair;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.Fragment;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.MalformedMetadataException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Which ledgers name which bookies. Read once from all records; later only what is new, was not closed, or may have been repaired since is read again. Belongs to its loop.
+ */
+public final class LedgersByBookie {
+    private static final Logger LOG = LoggerFactory.getLogger(LedgersByBookie.class);
+    private static final int READS_MAX = 64;
+
+    private final LedgerMetadataStore records;
+    private final Loop loop;
+    private final Map<BookieId, LedgerSet> ledgers = new TreeMap<>();
+    private final LedgerSet unreadable = new LedgerSet();
+    private LedgerSet settled = new LedgerSet(); // closed, and read since their last repair
+
+    public LedgersByBookie(LedgerMetadataStore records, Loop loop) {
+        this.records = records;
+        this.loop = loop;
+    }
+
+    /** Bookies that are named by a ledger, or were. */
+    public Set<BookieId> bookies() {
+        return Collections.unmodifiableSet(ledgers.keySet());
+    }
+
+    /** Whether there are records that cannot be read: nobody knows which bookies those name. */
+    public boolean hasUnreadable() {
+        return !unreadable.isEmpty();
+    }
+
+    /** The record of {@code ledger} may change though it is closed. */
+    public void markStale(LedgerId ledger) {
+        settled.remove(ledger.value());
+    }
+
+    /** The next {@link #refresh} reads everything, as the first one. */
+    public void markAllStale() {
+        settled = new LedgerSet();
+    }
+
+    /**
+     * Reads the ledgers that are new, open or stale, and passes each to {@code visitor}. If this fails, the ledgers that
+     * were read until then stay in the index.
+     */
+    public Promise<Void> refresh(Visitor visitor) {
+        return records.list(loop).thenCompose(all -> {
+            LongPredicate exists = id -> Arrays.binarySearch(all, id) >= 0;
+            settled.retain(exists);
+            unreadable.retain(exists);
+            ledgers.values().forEach(named -> named.retain(exists));
+            ledgers.values().removeIf(LedgerSet::isEmpty);
+            return visit(Arrays.stream(all).filter(id -> !settled.contains(id)), visitor, () -> true);
+        });
+    }
+
+    /** Processes one ledger. A ledger counts against the limit of concurrent reads until its stage completes. */
+    @FunctionalInterface
+    public interface Visitor {
+        CompletionStage<?> visit(LedgerId ledger, LedgerMetadata metadata);
+    }
+
+    /**
+     * Reads the ledgers that the index lists for {@code bookie} again, and passes those that still list the bookie to
+     * {@code visitor}.
+     *
+     * @param proceed checked before each ledger; the remaining ledgers are skipped once it returns false
+     */
+    public Promise<Void> forEachLedgerOn(BookieId bookie, Visitor visitor, BooleanSupplier proceed) {
+        return visit(
+                ledgers.getOrDefault(bookie, new LedgerSet()).stream(),
+                (ledger, metadata) ->
+                        listsBookie(metadata, bookie) ? visitor.visit(ledger, metadata) : loop.completed(null),
+                proceed);
+    }
+
+    public static boolean listsBookie(LedgerMetadata record, BookieId bookie) {
+        return record.fragments().stream()
+                .anyMatch(fragment -> fragment.bookies().contains(bookie));
+    }
+
+    private void read(long id, @Nullable LedgerMetadata record) {
+        ledgers.values().forEach(named -> named.remove(id));
+        settled.remove(id);
+        unreadable.remove(id);
+        if (record == null) {
+            return;
+        }
+        for (Fragment fragment : record.fragments()) {
+            fragment.bookies()
+                    .forEach(bookie -> ledgers.computeIfAbsent(bookie, first -> new LedgerSet())
+                            .add(id));
+        }
+        if (record.closed()) {
+            settled.add(id);
+        }
+    }
+
+    private Promise<Void> visit(LongStream ids, Visitor visitor, BooleanSupplier proceed) {
+        Iterable<LedgerId> all = ids.mapToObj(LedgerId::new)::iterator;
+        return Async.forEachWhile(
+                loop,
+                all,
+                READS_MAX,
+                proceed,
+                ledger -> records.read(ledger, loop)
+                        .thenCompose(found -> {
+                            read(ledger.value(), found == null ? null : found.value());
+                            return found == null
+                                    ? loop.<Void>completed(null)
+                                    : visitor.visit(ledger, found.value()).thenRun(() -> {});
+                        })
+                        .recoverWith(Exception.class, failure -> {
+                            if (!(failure.getCause() instanceof MalformedMetadataException)) {
+                                return loop.failed(failure);
+                            }
+                            // Malformed metadata of one ledger must not prevent the repair of the others.
+                            LOG.error("ledger={} is excluded from repairs: {}", ledger, failure.getMessage());
+                            settled.add(ledger.value());
+                            unreadable.add(ledger.value());
+                            return loop.completed(null);
+                        }));
+    }
+}

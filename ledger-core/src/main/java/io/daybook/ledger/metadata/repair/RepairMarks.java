@@ -1,0 +1,269 @@
+package io.daybook.ledger.metadata.repair;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.seam.MetaStore.Node;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.ledger.metadata.LedgerNotes;
+import io.daybook.ledger.metadata.Steps;
+import io.daybook.ledger.metadata.WriteOutcome;
+import io.daybook.ledger.metadata.proto.MarkRecord;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ledgers that lack copies, as stock software marks them, so that ours and stock auto-recovery can work beside each other. Why a bookie is named in a
+ * mark stands in a note of our own, since stock software refuses a mark with fields that it does not know. Format: docs/formats/metadata.md, section 10.
+ *
+ * <p>Every change is conditional on what was read, and several at once lose nothing (R6).
+ *
+ * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException} or {@link
+ * MalformedMetadataException}.
+ */
+public final class RepairMarks {
+    private static final int ATTEMPTS_MAX = 16; // each failure is somebody else's change
+
+    private final MetaStore store;
+    private final ConditionalWrites writes;
+    private final RepairPaths tree;
+    private final LedgerNotes reasons;
+
+    public RepairMarks(MetaStore store, ClusterLayout layout) {
+        this.store = store;
+        this.writes = new ConditionalWrites(store);
+        this.tree = new RepairPaths(layout);
+        this.reasons = new LedgerNotes(store, layout, "marks");
+    }
+
+    /** Makes the tree of marks if there is none; before anything else. Fails with REFUSED if there is one that we do not know. */
+    public Promise<Void> prepare(Loop loop) {
+        return tree.prepare(store, loop);
+    }
+
+    /** Marks {@code ledger} as lacking the copies of {@code bookies}. Nothing is written if the mark already says so. */
+    public Promise<Void> add(
+            LedgerId ledger, Collection<BookieId> bookies, RepairReason reason, long nowMillis, Loop loop) {
+        return add(ledger, List.copyOf(bookies), reason, nowMillis, false, loop);
+    }
+
+    /**
+     * Marks {@code ledger} as {@link #add} does, but always changes the version of the mark. A repair that is in flight
+     * then cannot remove the mark, and starts again. Use this for a new loss, which may include what that repair has
+     * just copied.
+     */
+    public Promise<Void> renew(
+            LedgerId ledger, Collection<BookieId> bookies, RepairReason reason, long nowMillis, Loop loop) {
+        return add(ledger, List.copyOf(bookies), reason, nowMillis, true, loop);
+    }
+
+    private Promise<Void> add(
+            LedgerId ledger, List<BookieId> bookies, RepairReason reason, long nowMillis, boolean renew, Loop loop) {
+        // A repair in flight has not seen a new reason either.
+        boolean[] rewrite = {renew};
+        return reasons.update(
+                        ledger,
+                        data -> {
+                            byte[] next = RepairNoteFormat.with(data, bookies, reason);
+                            rewrite[0] |= !Arrays.equals(data, next);
+                            return next;
+                        },
+                        loop)
+                .thenCompose(noted -> write(ledger, bookies, nowMillis, rewrite[0], ATTEMPTS_MAX, loop));
+    }
+
+    private Promise<Void> write(
+            LedgerId ledger, List<BookieId> bookies, long nowMillis, boolean rewrite, int attempts, Loop loop) {
+        String path = tree.mark(ledger);
+        return store.getLinearizable(path, loop).thenCompose(node -> {
+            MarkRecord.Builder record =
+                    node == null ? MarkRecord.newBuilder().setCtime(nowMillis) : decode(path, node.data());
+            Set<String> known = new TreeSet<>(record.getReplicaList());
+            bookies.stream().map(BookieId::value).filter(known::add).forEach(record::addReplica);
+            if (node != null
+                    && !rewrite
+                    && known.size() == decode(path, node.data()).getReplicaCount()) {
+                return Steps.nothing(loop);
+            }
+            byte[] data = RepairPaths.encode(record.build());
+            Promise<WriteOutcome> write =
+                    node == null ? create(path, data, loop) : writes.cas(path, data, node.version(), loop);
+            return Steps.after(write, (outcome, failure) -> {
+                if (outcome instanceof WriteOutcome.Applied) {
+                    return Steps.nothing(loop);
+                }
+                if (failure != null && Steps.kind(failure) != Kind.NO_NODE) { // that is a parent removed meanwhile
+                    return loop.failed(failure);
+                }
+                return attempts > 1
+                        ? write(ledger, bookies, nowMillis, rewrite, attempts - 1, loop)
+                        : loop.failed(changing(path));
+            });
+        });
+    }
+
+    private Promise<WriteOutcome> create(String path, byte[] data, Loop loop) {
+        return writes.ensure(parent(path), loop)
+                .thenCompose(made -> writes.create(
+                        path, data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop));
+    }
+
+    /** The mark of {@code ledger}, null if it has none. */
+    public Promise<@Nullable RepairMark> read(LedgerId ledger, Loop loop) {
+        String path = tree.mark(ledger);
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(path, loop)
+                        .thenCompose(node -> node == null
+                                ? Steps.<RepairMark>absent(loop)
+                                : reasons.read(ledger, loop).thenApply(note -> mark(ledger, path, node, note))));
+    }
+
+    private static RepairMark mark(LedgerId ledger, String path, Node node, byte @Nullable [] note) {
+        SortedMap<BookieId, Set<RepairReason>> known = note == null ? new TreeMap<>() : RepairNoteFormat.decode(note);
+        MarkRecord.Builder record = decode(path, node.data());
+        SortedMap<BookieId, Set<RepairReason>> missing = new TreeMap<>();
+        record.getReplicaList().stream()
+                .filter(BookieId::valid)
+                .map(BookieId::new)
+                .forEach(bookie -> missing.put(bookie, known.getOrDefault(bookie, Set.of())));
+        String obstacle = note == null ? "" : RepairNoteFormat.obstacle(note);
+        return new RepairMark(ledger, missing, record.getCtime(), node.version(), obstacle);
+    }
+
+    /** Notes for people why the ledger of {@code mark} could not be repaired; nothing is written if that is known, or the mark is gone. */
+    public Promise<Void> recordFailure(RepairMark mark, String obstacle, Loop loop) {
+        String line = RepairNoteFormat.line(obstacle);
+        if (line.equals(mark.obstacle())) {
+            return Steps.nothing(loop);
+        }
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(tree.mark(mark.ledger()), loop)
+                        .thenCompose(node -> node == null
+                                ? Steps.nothing(loop)
+                                : reasons.update(
+                                        mark.ledger(), data -> RepairNoteFormat.withObstacle(data, line), loop)));
+    }
+
+    /**
+     * The marked ledgers, ascending; marks made or removed meanwhile may be among them. Complete or failed. It goes by the folders, whose names are the id, so that
+     * many marks cost few reads; a folder may be empty.
+     */
+    public Promise<List<LedgerId>> list(Loop loop) {
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(tree.marks(), loop)
+                        .thenCompose(root -> folders("", loop))
+                        .thenApply(found -> found.stream()
+                                .map(digits -> Long.parseUnsignedLong(digits, 16))
+                                .filter(id -> id >= 0)
+                                .map(LedgerId::new)
+                                .sorted()
+                                .toList()));
+    }
+
+    /** Folders that hold marks, as the digits that their paths have, below that of {@code digits}. */
+    private Promise<List<String>> folders(String digits, Loop loop) {
+        return store.children(tree.folder(digits), loop).thenCompose(names -> {
+            List<String> below = (names == null ? List.<String>of() : names)
+                    .stream().filter(RepairPaths::isFolder).map(digits::concat).toList();
+            if (below.isEmpty() || below.get(0).length() == RepairPaths.DIGITS) {
+                return Steps.done(loop, below);
+            }
+            Promise<List<String>> all = Steps.done(loop, new ArrayList<>());
+            for (String folder : below) {
+                all = all.thenCompose(before -> folders(folder, loop).thenApply(found -> {
+                    before.addAll(found);
+                    return before;
+                }));
+            }
+            return all;
+        });
+    }
+
+    /** Removes the folders of a ledger that has no mark, which {@link #list} would go on naming. */
+    public Promise<Void> removeEmptyDirectories(LedgerId ledger, Loop loop) {
+        return Async.on(loop, () -> removeEmptyParents(parent(tree.mark(ledger)), loop));
+    }
+
+    /** Calls {@code changed} soon after the first mark was made or the last one removed, and now and then between. */
+    public MetaStore.Watch watch(Runnable changed, Loop loop) {
+        return store.watch(tree.marks(), changed, loop);
+    }
+
+    /** Takes {@code bookie} out of the mark of {@code ledger}, if it is there only because it had left the register; what is known to be missing stays. */
+    public Promise<Void> withdraw(LedgerId ledger, BookieId bookie, Loop loop) {
+        return read(ledger, loop).thenCompose(mark -> {
+            if (mark == null || !Set.of(RepairReason.GONE).equals(mark.missing().get(bookie))) {
+                return Steps.nothing(loop);
+            }
+            if (mark.missing().size() == 1) {
+                return remove(mark, loop).thenAccept(removed -> {});
+            }
+            MarkRecord.Builder record = MarkRecord.newBuilder();
+            mark.missing().keySet().stream()
+                    .filter(other -> !other.equals(bookie))
+                    .forEach(other -> record.addReplica(other.value()));
+            record.setCtime(mark.sinceMillis());
+            return writes.cas(tree.mark(ledger), RepairPaths.encode(record.build()), mark.version(), loop)
+                    .thenCompose(outcome -> outcome instanceof WriteOutcome.Applied
+                            ? reasons.update(ledger, note -> RepairNoteFormat.without(note, bookie), loop)
+                            : Steps.nothing(loop)); // somebody has changed it: who repairs it finds the copies
+        });
+    }
+
+    /**
+     * Removes a mark whose ledger has its copies again.
+     *
+     * @return false if something was added since it was read, which is still to be done
+     */
+    public Promise<Boolean> remove(RepairMark mark, Loop loop) {
+        String path = tree.mark(mark.ledger());
+        return Async.on(
+                loop,
+                () -> writes.delete(path, mark.version(), loop)
+                        .thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
+                                ? Steps.done(loop, false)
+                                : removeEmptyParents(parent(path), loop)
+                                        .thenCompose(removed -> reasons.remove(mark.ledger(), loop))
+                                        .thenApply(removed -> true)));
+    }
+
+    private Promise<Void> removeEmptyParents(String path, Loop loop) {
+        if (path.equals(tree.marks())) {
+            return Steps.nothing(loop);
+        }
+        // Whatever the failure, an empty parent left behind harms nobody.
+        return Steps.after(
+                store.delete(path, MetaStore.ANY_VERSION, loop),
+                (deleted, failure) -> failure == null ? removeEmptyParents(parent(path), loop) : Steps.nothing(loop));
+    }
+
+    private static MarkRecord.Builder decode(String path, byte[] data) {
+        return RepairPaths.decode(path, data, MarkRecord.newBuilder());
+    }
+
+    private static MetaException changing(String path) {
+        return new MetaException(
+                Kind.BAD_VERSION, "the mark at %s changed %d times meanwhile".formatted(path, ATTEMPTS_MAX));
+    }
+
+    private static String parent(String path) {
+        return path.substring(0, path.lastIndexOf('/'));
+    }
+}

@@ -1,0 +1,80 @@
+package io.daybook.ledger.metadata.repair;
+
+import io.daybook.ledger.BookieId;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The note beside a mark: why each bookie is named there, and why the ledger could not be repaired. A line per bookie and reason, and one for the obstacle; lines that cannot be read say nothing, since
+ * nothing depends on them.
+ */
+final class RepairNoteFormat {
+    private static final String OBSTACLE = "obstacle\t";
+    private static final int OBSTACLE_CHARS_MAX = 1_000;
+
+    private RepairNoteFormat() {}
+
+    static SortedMap<BookieId, Set<RepairReason>> decode(byte[] data) {
+        SortedMap<BookieId, Set<RepairReason>> reasons = new TreeMap<>();
+        for (String line : new String(data, StandardCharsets.UTF_8).split("\n")) {
+            int tab = line.indexOf('\t');
+            RepairReason reason = tab < 0 ? null : RepairReason.of(line.substring(0, tab));
+            if (reason != null && BookieId.valid(line.substring(tab + 1))) {
+                put(reasons, new BookieId(line.substring(tab + 1)), reason);
+            }
+        }
+        return reasons;
+    }
+
+    static byte[] with(byte[] data, Collection<BookieId> bookies, RepairReason reason) {
+        SortedMap<BookieId, Set<RepairReason>> reasons = decode(data);
+        bookies.forEach(bookie -> put(reasons, bookie, reason));
+        return encode(reasons, obstacle(data));
+    }
+
+    static byte[] without(byte[] data, BookieId bookie) {
+        SortedMap<BookieId, Set<RepairReason>> reasons = decode(data);
+        reasons.remove(bookie);
+        return encode(reasons, obstacle(data));
+    }
+
+    /** Why the ledger could not be repaired, empty if nobody told. */
+    static String obstacle(byte[] data) {
+        return new String(data, StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> line.startsWith(OBSTACLE))
+                .map(line -> line.substring(OBSTACLE.length()))
+                .findFirst()
+                .orElse("");
+    }
+
+    static byte[] withObstacle(byte[] data, String obstacle) {
+        return encode(decode(data), obstacle);
+    }
+
+    /** {@code obstacle} as it can be noted: one line of bounded length. */
+    static String line(String obstacle) {
+        String line = obstacle.replaceAll("\\s+", " ");
+        return line.length() <= OBSTACLE_CHARS_MAX ? line : line.substring(0, OBSTACLE_CHARS_MAX) + "…";
+    }
+
+    private static void put(Map<BookieId, Set<RepairReason>> reasons, BookieId bookie, RepairReason reason) {
+        reasons.computeIfAbsent(bookie, fresh -> EnumSet.noneOf(RepairReason.class))
+                .add(reason);
+    }
+
+    private static byte[] encode(SortedMap<BookieId, Set<RepairReason>> reasons, String obstacle) {
+        StringBuilder text = new StringBuilder();
+        reasons.forEach((bookie, why) -> why.forEach(
+                reason -> text.append(reason).append('\t').append(bookie).append('\n')));
+        if (!obstacle.isEmpty()) {
+            text.append(OBSTACLE).append(obstacle).append('\n');
+        }
+        return text.toString().getBytes(StandardCharsets.UTF_8);
+    }
+}

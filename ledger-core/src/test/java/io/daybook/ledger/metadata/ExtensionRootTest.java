@@ -1,0 +1,87 @@
+package io.daybook.ledger.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Where a cluster keeps what stock software does not know, and what becomes of it when the cluster is made anew. */
+final class ExtensionRootTest {
+    private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
+    private static final String BELOW = "/ledgers/daybook";
+
+    private final SimWorld world = new SimWorld(1);
+    private final SimNode node = world.node("a");
+    private final Loop loop = node.loop("meta");
+    private final MetaStore store = node.metaStore();
+
+    @Test
+    void aNewClusterKeepsItBesideItsRootUnderItsInstance() {
+        ClusterLayout made = world.await(ClusterLayout.init(store, URI, node.entropy(), loop));
+
+        assertThat(made.ownRoot()).isEqualTo("/ledgers-daybook/" + made.instanceId());
+        assertThat(open()).isEqualTo(made);
+        assertThat(world.await(store.children("/ledgers", loop))).doesNotContain("daybook");
+    }
+
+    @Test
+    void aClusterThatHasItBelowItsRootKeepsIt() {
+        makeOlderCluster("first");
+        assertThat(open().ownRoot()).as("with tombstones and notes alone").isEqualTo(BELOW);
+
+        addBookie("b1", "first");
+
+        assertThat(open().ownRoot()).isEqualTo(BELOW);
+    }
+
+    @Test
+    void whatAnEarlierClusterLeftBelowTheRootIsPassedOver() {
+        makeOlderCluster("first");
+        addBookie("b1", "first");
+        world.await(store.cas("/ledgers/INSTANCEID", bytes("second"), 0, loop));
+
+        assertThat(open().ownRoot()).isEqualTo("/ledgers-daybook/second");
+
+        addBookie("b2", "second");
+        assertThat(open().ownRoot()).as("chosen once").isEqualTo("/ledgers-daybook/second");
+    }
+
+    @Test
+    void anIdentityThatCannotBeReadIsNoProofOfAnotherCluster() {
+        makeOlderCluster("first");
+        world.await(store.create(BELOW + "/bookies/b1", bytes("?"), Mode.PERSISTENT, loop));
+
+        assertThat(open().ownRoot()).isEqualTo(BELOW);
+    }
+
+    private ClusterLayout open() {
+        return world.await(ClusterLayout.open(store, URI, loop));
+    }
+
+    /** As stock tools and bookies leave it that know no other place. */
+    private void makeOlderCluster(String instance) {
+        world.await(store.ensure("/ledgers/available/readonly", loop));
+        world.await(store.create("/ledgers/INSTANCEID", bytes(instance), Mode.PERSISTENT, loop));
+        world.await(store.ensure(BELOW + "/bookies", loop));
+        world.await(store.ensure(BELOW + "/tombstones/07/7", loop));
+    }
+
+    private void addBookie(String name, String instance) {
+        byte[] identity =
+                new BookieIdentity(new BookieId(name), instance, 1, 1, new TreeMap<>(Map.of("/d", "1")), true).encode();
+        world.await(store.create(BELOW + "/bookies/" + name, identity, Mode.PERSISTENT, loop));
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}
