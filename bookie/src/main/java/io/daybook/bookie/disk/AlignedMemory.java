@@ -3,21 +3,23 @@ package io.daybook.bookie.disk;
 import java.nio.ByteBuffer;
 
 /**
- * Direct memory that files opened for direct access are written from.
+ * Allocates page-aligned direct memory for writes to files that are opened for direct I/O.
  *
- * <p>The device is handed such memory in pieces of what is contiguous physically, which is a page of 4 KiB unless it lies on huge pages. So larger memory has
- * addresses at which the kernel can put huge pages, where it was asked to; the launcher sees to that.
+ * <p>The kernel passes a buffer to the device in physically contiguous segments, which are 4 KiB each unless the buffer
+ * is backed by huge pages. Large buffers are therefore aligned to the huge page size, so that the kernel can use
+ * transparent huge pages. The launcher script requests those.
  */
 public final class AlignedMemory {
-    /** The page size of the machines that matter; no device asks for more. */
+    /** The page size of all supported machines. No device requires a larger alignment. */
     private static final int PAGE = 4 << 10;
 
     private static final int HUGE_PAGE = 2 << 20;
-    private static final int HUGE_FROM = HUGE_PAGE / 8; // for less than this a huge page would be a waste
+    // Smaller buffers would waste most of a huge page.
+    private static final int HUGE_FROM = HUGE_PAGE / 8;
 
     private AlignedMemory() {}
 
-    /** Zeroed memory of {@code size} bytes, rounded up to whole pages; the collector frees it. */
+    /** Allocates {@code size} bytes of zeroed memory, rounded up to whole pages. The garbage collector frees it. */
     public static ByteBuffer allocate(int size) {
         int capacity = up(size, PAGE);
         int page = capacity < HUGE_FROM ? PAGE : HUGE_PAGE;
@@ -27,7 +29,10 @@ public final class AlignedMemory {
                 .slice();
     }
 
-    /** Memory in place of some of {@code capacity} bytes, for {@code size}: twice as much at least, so that few are left to the collector. */
+    /**
+     * Allocates a replacement of at least {@code size} bytes for a buffer of {@code capacity} bytes. The capacity at
+     * least doubles, so that few discarded buffers wait for garbage collection.
+     */
     public static ByteBuffer larger(int capacity, int size) {
         return allocate(Math.max(size, 2 * capacity));
     }

@@ -12,22 +12,27 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file over a channel of the operating system.
+ * A {@link DiskFile} backed by a {@link FileChannel}.
  *
- * <p>Reads of a file opened for direct access may have any position and length: what is not aligned goes through a buffer that is.
+ * <p>Even with direct I/O, reads may have any position and length. An unaligned read is copied through an aligned
+ * buffer.
  */
 final class ChannelFile implements DiskFile {
-    private static final int PIECE = 1 << 20; // zeros, and unaligned reads, go in pieces of this many bytes
+    // Zero-filling and unaligned reads are done in chunks of this size.
+    private static final int PIECE = 1 << 20;
 
     private final Path path;
     private final FileChannel channel;
     private final int alignment;
     private final Loop owner;
-    private final Loop worker; // the owner itself if it may block
+    // The loop that performs the I/O. This is the owner itself if the owner may block.
+    private final Loop worker;
 
-    private @Nullable ByteBuffer blocks; // worker only: where unaligned direct reads land, kept while the file is open
+    // Aligned buffer for unaligned direct reads, reused until the file is closed. Used only on the worker loop.
+    private @Nullable ByteBuffer blocks;
+    // Zeros for preallocation, reused because a file may grow in many steps. Used only on the worker loop.
     private @Nullable ByteBuffer
-            zeros; // worker only: what the file is filled with, kept likewise: it may grow in many steps
+            zeros;
 
     ChannelFile(Path path, FileChannel channel, int alignment, Loop owner, Loop worker) {
         this.path = path;
@@ -77,7 +82,8 @@ final class ChannelFile implements DiskFile {
     @Override
     public Promise<Void> sync() {
         return FileDisk.run(owner, worker, () -> {
-            channel.force(false); // the data, and of the metadata only what is needed to find it again
+            // fdatasync: syncs the data, and only the metadata that is needed to read it back.
+            channel.force(false);
             return null;
         });
     }
@@ -97,7 +103,7 @@ final class ChannelFile implements DiskFile {
 
     @Override
     public Promise<Void> preallocate(long size) {
-        Check.argument(size % alignment == 0, "%s can grow to multiples of %s only, not to %s", path, alignment, size);
+        Check.argument(size % alignment == 0, "the size of %s must be a multiple of %s, but %s was requested", path, alignment, size);
         return FileDisk.run(owner, worker, () -> {
             long from = (channel.size() + alignment - 1) / alignment * alignment;
             if (from < size) {
@@ -133,7 +139,7 @@ final class ChannelFile implements DiskFile {
         return length;
     }
 
-    /** Whether a direct read can go straight into {@code into}. */
+    /** Returns whether position, length and address are aligned, so that a direct read can use {@code into}. */
     private boolean aligned(long position, int length, ByteBuf into) {
         return position % alignment == 0
                 && length % alignment == 0
@@ -154,7 +160,7 @@ final class ChannelFile implements DiskFile {
         return count;
     }
 
-    /** Reads whole blocks around the wanted bytes, and copies those. */
+    /** Reads the aligned blocks that cover the requested range, and copies that range into {@code into}. */
     private int readAround(long position, int length, ByteBuf into) throws IOException {
         ByteBuffer blocks = blocks((int) Math.min(PIECE, (long) length + 2L * alignment));
         int count = 0;
@@ -174,7 +180,7 @@ final class ChannelFile implements DiskFile {
         return count;
     }
 
-    /** @return bytes read: fewer than there was room for only at the end of the file */
+    /** Returns the number of bytes read. The buffer is filled completely unless the end of the file is reached. */
     private int readFully(ByteBuffer into, long position) throws IOException {
         int count = 0;
         while (into.hasRemaining()) {
@@ -184,7 +190,8 @@ final class ChannelFile implements DiskFile {
             }
             count += got;
             if (alignment > 1 && got % alignment != 0) {
-                break; // the end of the file; a direct read may not start between blocks
+                // End of file. Another direct read would fail, because its position would be unaligned.
+                break;
             }
         }
         return count;

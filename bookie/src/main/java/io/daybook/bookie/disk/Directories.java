@@ -9,11 +9,14 @@ import java.nio.file.attribute.FileAttribute;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Makes directories. A symbolic link to a directory is one: {@link Files#createDirectories} refuses it before Java 17.0.14. */
+/**
+ * Creates directories and resolves directory settings. A symbolic link to a directory is accepted as a directory,
+ * whereas {@link Files#createDirectories} rejects it before Java 17.0.14.
+ */
 public final class Directories {
     private Directories() {}
 
-    /** Makes {@code directory}, and those above it, where they are missing; returns it. New ones get {@code attributes}. */
+    /** Creates {@code directory} and any missing parents with the given attributes, and returns {@code directory}. */
     public static Path make(Path directory, FileAttribute<?>... attributes) throws IOException {
         if (Files.isDirectory(directory)) {
             return directory;
@@ -26,20 +29,24 @@ public final class Directories {
             return Files.createDirectory(directory, attributes);
         } catch (FileAlreadyExistsException there) {
             if (Files.isDirectory(directory)) {
-                return directory; // somebody else was faster
+                // Another thread or process created the directory concurrently.
+                return directory;
             }
             if (Files.isSymbolicLink(directory) && Files.notExists(directory)) {
                 throw new FileSystemException(
                         directory.toString(),
                         null,
-                        "it is a link to %s, which is not there; make or mount that, or remove the link"
+                        "it is a link to %s, which does not exist; create or mount the target, or remove the link"
                                 .formatted(Files.readSymbolicLink(directory)));
             }
             throw there;
         }
     }
 
-    /** The directories that a list of paths means, divided at commas: a single one if there is one with these commas in its name. */
+    /**
+     * Resolves a list of paths that was split at commas. If a directory exists whose name is the whole unsplit string,
+     * returns only that directory. Otherwise returns the list unchanged.
+     */
     public static List<Path> named(List<Path> divided) {
         if (divided.size() > 1) {
             Path whole = Path.of(divided.stream().map(Path::toString).collect(Collectors.joining(",")));

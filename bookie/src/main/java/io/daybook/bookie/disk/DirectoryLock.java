@@ -23,30 +23,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps other processes, and other bookies of this process, out of a bookie's directories until it is closed.
+ * An exclusive lock on a bookie's directories. It excludes other processes as well as other bookies in this JVM.
  *
- * <p>The operating system drops the lock with the process, so a crash leaves nothing to clean up. A lock file that was made here is removed at the end if
- * nothing else came to lie beside it: then the directory was never used.
+ * <p>The operating system releases file locks when a process exits, so a crash needs no cleanup. On close, a lock file
+ * that this object created is deleted if the directory contains nothing else, which means it was never used.
  *
- * <p>Such a lock belongs to the process, which loses it as soon as it closes the file, however often that is open. So nothing else may open a lock file, and a
- * directory that this process holds is refused before its file is touched. One thread at a time; several locks may be taken and closed at the same time.
+ * <p>A POSIX file lock belongs to the process, which loses it when it closes <em>any</em> descriptor of the file. No
+ * other code may therefore open a lock file, and a directory that this JVM has already locked is rejected before its
+ * lock file is opened.
+ *
+ * <p>Thread safety: an instance is not thread-safe, but different instances may be acquired and closed concurrently.
  */
 public final class DirectoryLock implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
 
-    /** The directories that this process holds, as the file system tells them apart; guarded by itself. */
+    /** File keys of the directories that this JVM has locked. Guarded by itself. */
     private static final Set<Object> IN_USE = new HashSet<>();
 
-    /** Lock files that other code of this process holds: to close them would end its locks. */
+    /** Channels of files that other code in this JVM has locked. Closing them would release those locks. */
     private static final Set<FileChannel> LEFT_OPEN = ConcurrentHashMap.newKeySet();
 
-    private final List<Object> directories = new ArrayList<>(); // of those in use, this lock's
+    // The elements of IN_USE that belong to this lock.
+    private final List<Object> directories = new ArrayList<>();
     private final List<FileChannel> held = new ArrayList<>();
     private final List<Path> made = new ArrayList<>();
 
     private DirectoryLock() {}
 
-    /** Makes the directories of {@code layout} where they are missing and locks them; fails with {@link BookieException.Refused}. */
+    /**
+     * Locks all directories of {@code layout}, creating those that are missing.
+     *
+     * @throws BookieException.Refused if a directory is unusable or already locked
+     */
     public static DirectoryLock take(Layout layout) {
         var lock = new DirectoryLock();
         try {
@@ -71,7 +79,12 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    /** Makes {@code directory} where it is missing and locks it for {@code owner}, such as a server; fails with {@link BookieException.Refused}. */
+    /**
+     * Locks {@code directory}, creating it if it is missing.
+     *
+     * @param owner the kind of process that uses the directory, such as "bookie", for error messages
+     * @throws BookieException.Refused if the directory is unusable or already locked
+     */
     public static DirectoryLock take(Path directory, String owner) {
         var lock = new DirectoryLock();
         try {
@@ -81,7 +94,7 @@ public final class DirectoryLock implements AutoCloseable {
         } catch (IOException e) {
             lock.close();
             throw new BookieException.Refused(
-                    "directory %s cannot be used: %s; check that it is one and belongs to this user"
+                    "directory %s cannot be used: %s; check that it is a directory and belongs to this user"
                             .formatted(directory, FileReason.of(e)),
                     e);
         } catch (BookieException.Refused e) {
@@ -92,8 +105,9 @@ public final class DirectoryLock implements AutoCloseable {
 
     private void add(Path directory, String owner) throws IOException {
         Path file = Layout.lock(directory);
+        // The file key is the same for all paths that lead to the directory.
         Object key =
-                Files.readAttributes(directory, BasicFileAttributes.class).fileKey(); // one, whatever paths lead there
+                Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
         key = key == null ? directory : key;
         synchronized (IN_USE) {
             if (!IN_USE.add(key)) {
@@ -107,7 +121,8 @@ public final class DirectoryLock implements AutoCloseable {
         FileLock lock;
         try {
             lock = channel.tryLock();
-        } catch (OverlappingFileLockException heldByOtherCode) { // such as this class, loaded a second time
+        } catch (OverlappingFileLockException heldByOtherCode) {
+            // For example, this class was also loaded by another class loader.
             held.remove(channel);
             LEFT_OPEN.add(channel);
             lock = null;
@@ -126,7 +141,7 @@ public final class DirectoryLock implements AutoCloseable {
                         .formatted(directory, owner, file));
     }
 
-    /** Lets the directories go. */
+    /** Releases the lock. */
     @Override
     public void close() {
         made.forEach(DirectoryLock::removeIfAlone);
@@ -135,12 +150,13 @@ public final class DirectoryLock implements AutoCloseable {
             try {
                 channel.close();
             } catch (IOException e) {
-                throw new BookieException.Stopped("the lock of a bookie's directory could not be closed: " + e, e);
+                throw new BookieException.Stopped("cannot close the lock file of a bookie directory: " + e, e);
             }
         }
         held.clear();
         synchronized (IN_USE) {
-            directories.forEach(IN_USE::remove); // last: whoever takes one next opens the file
+            // This must come last, because the next lock on these directories opens their lock files.
+            directories.forEach(IN_USE::remove);
         }
         directories.clear();
     }
@@ -151,7 +167,7 @@ public final class DirectoryLock implements AutoCloseable {
                 Files.delete(file);
             }
         } catch (IOException e) {
-            LOG.debug("the lock file {} stays", file, e);
+            LOG.debug("cannot delete lock file {}", file, e);
         }
     }
 }

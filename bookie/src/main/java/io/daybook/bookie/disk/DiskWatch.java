@@ -12,11 +12,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides from the free space of a bookie's directories whether it takes writes.
+ * Monitors the free space in a bookie's directories, and decides whether the bookie is writable or read-only.
  *
- * <p>Looks at every directory in turn, and says so when the decision changes: read-only as soon as one directory has less than its {@link
- * Limits#readOnlyBelow} left, or cannot be looked at; writable again when each has its {@link Limits#writableFrom}. Between the two the decision
- * stays as it was, so that it does not flap. One loop owns it all.
+ * <p>The bookie becomes read-only when any directory has less than {@link Limits#readOnlyBelow} free, or cannot be
+ * checked. It becomes writable again when every directory has at least {@link Limits#writableFrom} free. The gap
+ * between the two thresholds prevents flapping. The listener is notified of each change.
+ *
+ * <p>Thread safety: all state belongs to the loop passed to {@code start}.
  */
 public final class DiskWatch {
     private final Disk disk;
@@ -26,7 +28,7 @@ public final class DiskWatch {
     private final Loop loop;
     private final Listener listener;
 
-    private boolean readOnly; // loop only, as is all below
+    private boolean readOnly;
     private boolean closed;
     private Loop.@Nullable Timer timer;
 
@@ -46,11 +48,11 @@ public final class DiskWatch {
     }
 
     /**
-     * When to change.
+     * The free-space thresholds of a directory.
      *
-     * @param readOnlyBelow least free space, per directory, with which normal adds are taken
-     * @param writableFrom free space that ends being read-only; at least {@code readOnlyBelow}
-     * @param every time between looks
+     * @param readOnlyBelow the free space below which the bookie rejects normal adds
+     * @param writableFrom the free space at which the bookie becomes writable again; at least {@code readOnlyBelow}
+     * @param every the interval between checks
      */
     public record Limits(DataSize readOnlyBelow, DataSize writableFrom, Duration every) {
         public Limits {
@@ -61,46 +63,51 @@ public final class DiskWatch {
                     writableFrom);
             Check.argument(
                     !every.isNegative() && !every.isZero(),
-                    "free space must be looked at every so often, not every %s",
+                    "the interval between free space checks must be positive, but is %s",
                     every);
         }
     }
 
-    /** The limits of each directory. */
+    /** Supplies the thresholds for each directory. */
     public interface LimitsOf {
 
-        /** @param total size of its file system, bytes */
+        /** Returns the thresholds for a directory whose file system has a size of {@code total} bytes. */
         Limits of(Path directory, long total);
     }
 
-    /** Hears of a change on the watch's loop. */
+    /** Receives state changes, on the watch's loop. */
     public interface Listener {
 
-        /** @param reason a sentence, with the directory and its free space if one has too little */
+        /**
+         * Called when the bookie becomes read-only or writable.
+         *
+         * @param reason a message for the operator, which names the directory that caused the read-only state
+         */
         void onChange(boolean readOnly, String reason);
 
-        /** Whether the bookie can go on without {@code directory}, which cannot be looked at. */
+        /** Returns whether the bookie can stay writable although {@code directory} cannot be checked. */
         default boolean canSpare(Path directory) {
             return false;
         }
     }
 
-    /** Looks at the same directories each time. */
+    /** Starts to monitor a fixed list of directories, all with the same thresholds. */
     public static Promise<DiskWatch> start(
             Disk disk, List<Path> directories, Limits limits, Loop loop, Listener listener) {
         return start(disk, () -> directories, limits, loop, listener);
     }
 
-    /** With the same limits for all. */
+    /** Starts to monitor a changing list of directories, all with the same thresholds. */
     public static Promise<DiskWatch> start(
             Disk disk, Supplier<List<Path>> directories, Limits limits, Loop loop, Listener listener) {
         return start(disk, directories, (directory, total) -> limits, limits.every(), loop, listener);
     }
 
     /**
-     * Looks once, then every so often. The promise completes after the first look; the bookie counts as writable before it.
+     * Checks the directories now, and then periodically. The bookie is considered writable until the first check.
      *
-     * @param directories asked before each look for those to look at, on {@code loop}
+     * @param directories supplies the directories to check; called on {@code loop} before each check
+     * @return a promise that completes after the first check
      */
     public static Promise<DiskWatch> start(
             Disk disk,
@@ -115,12 +122,12 @@ public final class DiskWatch {
         return started;
     }
 
-    /** The decision; on the watch's loop. */
+    /** Returns whether the bookie should be read-only. Must be called on the watch's loop. */
     public boolean readOnly() {
         return readOnly;
     }
 
-    /** Stops looking; on the watch's loop. */
+    /** Stops monitoring. Must be called on the watch's loop. */
     public void close() {
         closed = true;
         if (timer != null) {
@@ -129,16 +136,16 @@ public final class DiskWatch {
     }
 
     /**
-     * What one look has found so far.
+     * The result of a check, accumulated over the directories.
      *
-     * @param full why no entries can be taken; null if they can
-     * @param roomy whether each directory has enough to end being read-only
+     * @param readOnlyReason why the bookie must be read-only, or null if there is no such reason
+     * @param enoughSpace whether every directory has enough free space to leave the read-only state
      */
     private record Look(@Nullable String full, boolean roomy) {
         Look and(Path directory, long usable, Limits limits) {
             if (full == null && usable < limits.readOnlyBelow().bytes()) {
                 return new Look(
-                        "%s has %s free, less than %s: no new entries are taken until there are %s"
+                        "%s has %s free, less than %s: new entries are rejected until %s are free"
                                 .formatted(
                                         directory,
                                         DataSize.bytes(usable),
@@ -169,9 +176,10 @@ public final class DiskWatch {
             Look now = soFar;
             if (failure == null) {
                 now = soFar.and(directory, space.usable(), limits.of(directory, space.total()));
-            } else if (!listener.canSpare(directory)) { // else whoever writes there finds out what is wrong
+            } else if (!listener.canSpare(directory)) {
+                // For a dispensable directory, the next write to it detects and handles the failure.
                 now = new Look(
-                        "%s cannot be looked at (%s): no new entries are taken until it can"
+                        "cannot check the free space of %s (%s): new entries are rejected until the check succeeds"
                                 .formatted(directory, failure),
                         false);
             }
@@ -184,7 +192,7 @@ public final class DiskWatch {
         readOnly = look.full() != null || (readOnly && !look.roomy());
         if (readOnly != was) {
             listener.onChange(
-                    readOnly, look.full() != null ? look.full() : "there is room again, and new entries are taken");
+                    readOnly, look.full() != null ? look.full() : "enough disk space is free again, and new entries are accepted");
         }
     }
 }

@@ -15,24 +15,32 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Makes directories and small files that a power failure neither takes away again nor leaves in part (R34). Belongs to its loop. */
+/**
+ * Creates directories and replaces small files atomically and durably, so that a power failure can neither undo the
+ * change nor leave it half done (R34). Must be used only on its loop.
+ */
 public final class DurableFiles {
     private final Disk disk;
     private final Loop loop;
-    private final Deque<Path> made = new ArrayDeque<>(); // directories, the innermost first
+    // The directories that this object has created, innermost first.
+    private final Deque<Path> made = new ArrayDeque<>();
 
     public DurableFiles(Disk disk, Loop loop) {
         this.disk = disk;
         this.loop = loop;
     }
 
-    /** Completes when {@code directory} and all above it exist and are durable: each missing one is, before anything is put into it. */
+    /**
+     * Creates {@code directory} and any missing parents. Each new directory is made durable before anything is created
+     * in it.
+     */
     public CompletionStage<Void> make(Path directory) {
         Path whole = directory.toAbsolutePath().normalize();
         Path parent = whole.getParent();
         Path name = whole.getFileName();
         if (parent == null || name == null) {
-            return loop.completed(null); // the root
+            // The root directory always exists.
+            return loop.completed(null);
         }
         return disk.list(parent, loop).thenCompose(names -> {
             if (names.contains(name.toString())) {
@@ -47,7 +55,9 @@ public final class DurableFiles {
         });
     }
 
-    /** Removes what {@link #make} made and nobody has put anything into; completes whether or not that went well. */
+    /**
+     * Deletes the directories that {@link #createDirectories} created, if they are still empty. Failures are ignored.
+     */
     public CompletionStage<Void> unmake() {
         if (made.isEmpty()) {
             return loop.completed(null);
@@ -55,7 +65,10 @@ public final class DurableFiles {
         return disk.delete(made.pop(), loop).handle((done, inUse) -> inUse).thenCompose(inUse -> unmake());
     }
 
-    /** Writes {@code content} to {@code unfinished}, which must not exist, and gives that the name {@code file}, whatever had it. A failure leaves no unfinished file. */
+    /**
+     * Writes {@code content} to the temporary file {@code temporary}, which must not exist, and renames it to
+     * {@code file}, replacing any existing file. If the write or sync fails, the temporary file is deleted.
+     */
     public Promise<Void> replace(Path file, Path unfinished, ByteBuf content) {
         return with(
                         disk.create(unfinished, Disk.Access.READ_WRITE, loop),
@@ -71,7 +84,7 @@ public final class DurableFiles {
                         Objects.requireNonNull(file.toAbsolutePath().getParent()), loop));
     }
 
-    /** Works on the file that {@code opening} brings, and closes it, whatever comes of the work. */
+    /** Applies {@code work} to the file once it is open, and then closes the file, even if the work failed. */
     public static <T extends @Nullable Object> Promise<T> with(
             Promise<DiskFile> opening, Function<DiskFile, ? extends CompletionStage<T>> work) {
         return opening.thenCompose(file -> {

@@ -35,22 +35,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file system of the machine.
+ * The {@link Disk} implementation that uses the local file system.
  *
- * <p><b>Threads.</b> From a loop that may block an operation runs inside the call, and its promise is complete on return. From any
- * other loop it runs on one of the {@code readers}; operations of one file, and those that name one path, go to the same reader, so
- * that their order is kept.
+ * <p><b>Threads.</b> If the calling loop may block, an operation runs synchronously and returns a completed promise.
+ * Otherwise it runs on one of the {@code readers}. All operations on the same file or path use the same reader, so they
+ * stay in order.
  *
- * <p><b>Open files.</b> That the process has too many open says nothing of the disk: whoever wants to write waits, and is served once there is a descriptor. Opening for
- * reading fails, since another bookie may have what is wanted.
+ * <p><b>File descriptors.</b> Running out of descriptors is not a disk failure. Opening a file for writing is retried
+ * until a descriptor is available. Opening a file for reading fails, because the client can read from another bookie.
  */
 public final class FileDisk implements Disk {
     private static final Logger log = LoggerFactory.getLogger(FileDisk.class);
-    private static final long DESCRIPTOR_RETRY = 1_000_000_000; // ns
+    private static final long DESCRIPTOR_RETRY = 1_000_000_000;
 
-    private final List<Loop> readers; // loops that may block
+    private final List<Loop> readers;
 
-    /** @param readers loops that may block, for what is asked from loops that may not; empty if no such loop will ask */
+    /**
+     * Creates a disk.
+     *
+     * @param readers loops that may block, which perform the I/O for callers that may not; can be empty if all callers
+     *     may block
+     */
     public FileDisk(List<Loop> readers) {
         this.readers = List.copyOf(readers);
         if (!this.readers.stream().allMatch(Loop::mayBlock)) {
@@ -58,7 +63,7 @@ public final class FileDisk implements Disk {
         }
     }
 
-    /** Work that blocks. */
+    /** A blocking I/O operation. */
     interface Operation<T extends @Nullable Object> {
         @Nullable
         T run() throws IOException;
@@ -90,7 +95,7 @@ public final class FileDisk implements Disk {
             try {
                 Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
             } catch (AtomicMoveNotSupportedException e) {
-                throw new IOException("%s cannot become %s: they are on different file systems".formatted(from, to), e);
+                throw new IOException("cannot rename %s to %s: they are on different file systems".formatted(from, to), e);
             }
             return null;
         });
@@ -126,13 +131,17 @@ public final class FileDisk implements Disk {
         });
     }
 
-    /** A name as UTF-8, whatever character set the process has: there, what cannot be decoded would become question marks. {@link Layout#file} finds the file. */
+    /**
+     * Returns the file name decoded as UTF-8. The default charset of the process might replace some characters with
+     * question marks. {@link Layout#file} converts the name back to a path.
+     */
     private static String name(Path child) {
         String name = child.getFileName().toString();
         if (name.chars().allMatch(c -> c < 128)) {
             return name;
         }
-        String path = child.toUri().getPath(); // the URI has the bytes
+        // The URI preserves the original bytes of the name.
+        String path = child.toUri().getPath();
         int end = path.endsWith("/") ? path.length() - 1 : path.length();
         return path.substring(path.lastIndexOf('/', end - 1) + 1, end);
     }
@@ -150,7 +159,8 @@ public final class FileDisk implements Disk {
     @Override
     public Promise<Space> space(Path directory, Loop caller) {
         return run(caller, workerFor(directory, caller), () -> {
-            File asked = directory.toFile(); // unlike a FileStore this needs no walk over all mounts
+            // Unlike FileStore, File does not have to scan all mounts.
+            File asked = directory.toFile();
             long total = asked.getTotalSpace();
             if (total == 0 && !Files.exists(directory)) {
                 throw new NoSuchFileException(directory.toString());
@@ -159,7 +169,10 @@ public final class FileDisk implements Disk {
         });
     }
 
-    /** What {@code failure} is: Java tells a full disk and a used-up quota from other errors by the system's sentence alone. */
+    /**
+     * Converts {@code failure} to a {@link DiskFullException} if the disk is full or a quota is exceeded, and otherwise
+     * returns it unchanged. Java reports these conditions only in the message text.
+     */
     static IOException fullOr(IOException failure) {
         String reason = String.valueOf(failure.getMessage());
         return reason.endsWith("No space left on device") || reason.matches("(?s).*Dis[ck] quota exceeded")
@@ -167,7 +180,7 @@ public final class FileDisk implements Disk {
                 : failure;
     }
 
-    /** Whether a file could not be opened for want of descriptors or memory, which says nothing of the file or its disk. */
+    /** Returns whether the failure was caused by a lack of file descriptors or memory, not by the file or its disk. */
     public static boolean isShortage(Throwable failure) {
         String reason = String.valueOf(Futures.cause(failure).getMessage());
         return reason.endsWith("Too many open files")
@@ -192,9 +205,8 @@ public final class FileDisk implements Disk {
             } catch (NoSuchFileException | FileAlreadyExistsException e) {
                 throw e;
             } catch (UnsupportedOperationException | IOException notHere) {
-                // A file system such as tmpfs refuses direct access after it has made the file: open what is there. If
-                // direct
-                // access was not the reason, this fails as well, with the reason.
+                // Some file systems, such as tmpfs, reject direct I/O after they have created the file, so open the
+                // existing file with buffered I/O. If the failure had another cause, this attempt reports that cause.
                 if (Files.exists(file)) {
                     FileChannel channel = FileChannel.open(file, readOnly(access) ? Set.of(READ) : Set.of(READ, WRITE));
                     return new ChannelFile(file, channel, 1, owner, worker);
@@ -204,20 +216,20 @@ public final class FileDisk implements Disk {
         return new ChannelFile(file, FileChannel.open(file, options, attributes), 1, owner, worker);
     }
 
-    /** The loop that does the work: the caller's own if it may block. */
+    /** Returns the loop that performs the I/O, which is the caller's own loop if that may block. */
     private Loop workerFor(Path path, Loop caller) {
         if (caller.mayBlock()) {
             return caller;
         }
         if (readers.isEmpty()) {
             throw new IllegalStateException(
-                    "loop %s must not block and this disk was given no loops that may; it was asked for %s"
+                    "loop %s must not block, and this disk has no blocking loops to access %s"
                             .formatted(caller.name(), path));
         }
         return readers.get(Math.floorMod(path.hashCode(), readers.size()));
     }
 
-    /** Runs {@code operation} on {@code worker}; inside this call if that is the caller. */
+    /** Runs {@code operation} on {@code worker}, synchronously if that is the caller's loop. */
     static <T> Promise<T> run(Loop caller, Loop worker, Operation<T> operation) {
         Promise<T> promise = caller.promise();
         if (worker == caller) {
@@ -228,14 +240,14 @@ public final class FileDisk implements Disk {
         return promise;
     }
 
-    /** As {@link #run}, but waits while there is a shortage of descriptors. */
+    /** Like {@link #run}, but retries for as long as file descriptors or memory are exhausted. */
     static <T> Promise<T> runPatiently(Loop caller, Loop worker, Operation<T> operation) {
         Promise<T> promise = caller.promise();
         Futures.whenDone(run(caller, worker, operation), caller, (value, failure) -> {
             if (failure == null) {
                 promise.complete(value);
             } else if (isShortage(failure)) {
-                log.warn("{}; this is tried again every second, see to the limit of open files", failure.toString());
+                log.warn("{}; retrying every second, check the limit on open files", failure.toString());
                 caller.schedule(DESCRIPTOR_RETRY, () -> promise.follow(runPatiently(caller, worker, operation)));
             } else {
                 promise.completeExceptionally(failure);
@@ -258,12 +270,12 @@ public final class FileDisk implements Disk {
         promise.complete(value);
     }
 
-    /** Mode 0600 where the file system knows modes. */
+    /** Returns the attributes for mode 0600, or none if the file system has no POSIX permissions. */
     static FileAttribute<?>[] ownerOnlyFile(Path file) {
         return permissions(file, "rw-------");
     }
 
-    /** Mode 0700 where the file system knows modes. */
+    /** Returns the attributes for mode 0700, or none if the file system has no POSIX permissions. */
     static FileAttribute<?>[] ownerOnlyDirectory(Path directory) {
         return permissions(directory, "rwx------");
     }

@@ -10,26 +10,26 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * Every path and file name of a bookie's directories.
+ * Defines the paths and file names in a bookie's directories.
  *
  * <pre>
- *   journal/  LOCK                        held while a process uses the directory
- *             current/VERSION, IDENTITY   whose directory this is (R78)
- *             current/NO-PLAINTEXT        made since a bookie serves other machines in clear only if told to
- *             journal.mark                below which position replay is unnecessary (R37)
- *             journal-0000000001.log      numbered from 1, without gaps above the mark
- *             journal-0000000007.new      being made; no record was ever written to it
- *             journal-0000000003.damaged  kept for salvage
- *   data/     LOCK, current/VERSION, current/IDENTITY
- *             current/HEARTBEAT           the last heartbeat, which reveals restored metadata
- *             entries/                    entry logs: entries-000000000001.log
- *             index/                      what can be rebuilt from entry logs and journal
+ * journal/  LOCK                        locked while a process uses the directory
+ *           current/VERSION, IDENTITY   cookie and identity, which bind the directory to a bookie (R78)
+ *           current/NO-PLAINTEXT        if present, remote plaintext clients must be enabled explicitly
+ *           journal.mark                the position at which replay starts (R37)
+ *           journal-0000000001.log      journal files, numbered from 1, with no gaps after the mark
+ *           journal-0000000007.new      a journal file being preallocated, which contains no records
+ *           journal-0000000003.damaged  a corrupt journal file, kept for salvage
+ * data/     LOCK, current/VERSION, current/IDENTITY
+ *           current/HEARTBEAT           the last heartbeat, used to detect metadata restored from a backup
+ *           entries/                    entry logs, such as entries-000000000001.log
+ *           index/                      the index, which can be rebuilt from the entry logs
  * </pre>
  *
- * @param journal directory of the journal
- * @param data directory of entry logs and index; may be the same one
- * @param moreData further directories of entry logs
- * @param moreJournals directories of further journals
+ * @param journal the first journal directory
+ * @param data the directory of the entry logs and the index; may be the same as {@code journal}
+ * @param moreData additional directories for entry logs
+ * @param moreJournals additional journal directories
  * @hidden
  */
 @Internal
@@ -46,99 +46,102 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
         moreJournals = List.copyOf(moreJournals);
     }
 
-    /** These directories, at least one of each kind. */
+    /** Creates a layout from at least one journal directory and at least one data directory. */
     public static Layout of(List<Path> journals, List<Path> data) {
         return new Layout(
                 journals.get(0), data.get(0), data.subList(1, data.size()), journals.subList(1, journals.size()));
     }
 
-    /** A bookie with one journal. */
+    /** Creates a layout with one journal directory. */
     public Layout(Path journal, Path data, List<Path> moreData) {
         this(journal, data, moreData, List.of());
     }
 
-    /** A bookie with one directory of entry logs. */
+    /** Creates a layout with one journal directory and one data directory. */
     public Layout(Path journal, Path data) {
         this(journal, data, List.of());
     }
 
-    /** The directories of entry logs. */
+    /** Returns all data directories. */
     public List<Path> allData() {
         List<Path> all = new ArrayList<>(List.of(data));
         all.addAll(moreData);
         return all;
     }
 
-    /** The directories of journals. */
+    /** Returns all journal directories. */
     public List<Path> allJournals() {
         List<Path> all = new ArrayList<>(List.of(journal));
         all.addAll(moreJournals);
         return all;
     }
 
-    /** Every directory of the bookie, once. */
+    /** Returns all journal and data directories, without duplicates. */
     public List<Path> all() {
         LinkedHashSet<Path> all = new LinkedHashSet<>(allJournals());
         all.addAll(allData());
         return List.copyOf(all);
     }
 
-    /** Where the entry logs are. */
+    /** Returns the directory of the entry logs within the first data directory. */
     public Path entries() {
         return data.resolve("entries");
     }
 
-    /** Where the index is. */
+    /** Returns the directory of the index. */
     public Path index() {
         return data.resolve("index");
     }
 
-    /** The file that a process locks while it uses {@code directory}. */
+    /** Returns the file that a process locks while it uses {@code directory}. */
     public static Path lock(Path directory) {
         return directory.resolve("LOCK");
     }
 
-    /** The stock cookie of {@code directory}. */
+    /** Returns the cookie file of {@code directory}, which has Apache BookKeeper's format. */
     public static Path cookie(Path directory) {
         return directory.resolve("current").resolve("VERSION");
     }
 
-    /** Incarnation and random id of {@code directory}. */
+    /** Returns the file that holds the bookie's incarnation and the random id of {@code directory}. */
     public static Path identity(Path directory) {
         return directory.resolve("current").resolve("IDENTITY");
     }
 
-    /** The last heartbeat that the bookie wrote to the metadata store. */
+    /** Returns the file that holds the last heartbeat that the bookie wrote to the metadata store. */
     public static Path heartbeat(Path directory) {
         return directory.resolve("current").resolve("HEARTBEAT");
     }
 
-    /** Exists where the bookie was made since others are served in clear only if the configuration says so. */
+    /**
+     * Returns the marker file that makes the bookie serve remote plaintext clients only if the configuration allows it
+     * explicitly. Directories created by older versions do not have this file.
+     */
     public static Path noPlaintext(Path directory) {
         return directory.resolve("current").resolve("NO-PLAINTEXT");
     }
 
-    /** The mark of the journal in {@code directory}. */
+    /** Returns the mark file of the journal in {@code directory}, which stores where replay starts. */
     public static Path journalMark(Path directory) {
         return directory.resolve("journal.mark");
     }
 
-    /** Journal file {@code number}, 1 or more, of {@code directory}. */
+    /** Returns the path of the journal file with the given number, which starts at 1. */
     public static Path journalFile(Path directory, long number) {
         return directory.resolve(journalName(number, JOURNAL_SUFFIX));
     }
 
-    /** The name of a journal file or mark that is not finished yet. */
+    /** Returns the temporary path under which a journal file or the mark file is created. */
     public static Path unfinished(Path finished) {
         return finished.resolveSibling(stem(finished.getFileName().toString()) + UNFINISHED);
     }
 
-    /** The name under which a damaged journal file is kept for salvage. */
+    /** Returns the path under which a damaged journal file is kept for salvage. */
     public static Path damagedJournalFile(Path directory, long number) {
         return directory.resolve(journalName(number, ".damaged"));
     }
 
-    /** The number of the journal file with this name, or −1 if it is not the name of one. */
+    /** Parses the number from the name of a journal file. Returns -1 for any other name. */
     public static long journalNumber(String name) {
         if (!name.startsWith(JOURNAL_PREFIX) || !name.endsWith(JOURNAL_SUFFIX)) {
             return -1;
@@ -151,19 +154,19 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
         return number ? Long.parseLong(digits) : -1;
     }
 
-    /** The name of entry-log file {@code number}, 1 or more. */
+    /** Returns the name of the entry log with the given number, which starts at 1. */
     public static String entryLogName(long number) {
         return numbered(ENTRIES_PREFIX, number, ENTRIES_DIGITS, ENTRIES_SUFFIX);
     }
 
-    /** True for names that are only given to entry-log files, whether or not their number can be read. */
+    /** Returns whether the name has the prefix and suffix of an entry log, even if its number cannot be parsed. */
     public static boolean isEntryLog(String name) {
         return name.startsWith(ENTRIES_PREFIX) && name.endsWith(ENTRIES_SUFFIX);
     }
 
     /**
-     * The number of the entry-log file with this name, or −1 if none can be read. The digits may be those of any language, as in {@code entries-۰۰۰۰۰۰۰۰۰۰۰۱.log};
-     * the file's right name is {@link #entryLogName}.
+     * Parses the number from the name of an entry log, or returns -1 if that is not possible. Non-ASCII digits are
+     * accepted, as in {@code entries-۰۰۰۰۰۰۰۰۰۰۰۱.log}. {@link #entryLogName} returns the canonical name.
      */
     public static long entryLogNumber(String name) {
         if (!isEntryLog(name)) {
@@ -187,8 +190,8 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
     }
 
     /**
-     * The file {@code name} of {@code directory}, also if the character set of this process lacks letters of the name: the file system keeps bytes, which then
-     * have to be given as a URI.
+     * Resolves {@code name} in {@code directory}, even if the default charset of the process cannot encode the name. In
+     * that case the bytes of the name are passed to the file system as a URI.
      */
     public static Path file(Path directory, String name) {
         try {
@@ -199,12 +202,14 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
                 String file = new URI(null, null, "/" + name, null).toASCIIString();
                 return Path.of(URI.create(folder.endsWith("/") ? folder + file.substring(1) : folder + file));
             } catch (URISyntaxException never) {
-                throw new IllegalArgumentException("'%s' is not the name of a file".formatted(name), never);
+                throw new IllegalArgumentException("'%s' is not a valid file name".formatted(name), never);
             }
         }
     }
 
-    /** True for the name of a file that was being made when its process ended: it holds nothing and may be deleted. */
+    /**
+     * Returns whether this is the name of a temporary file. Such a file holds no data, so it can be deleted at startup.
+     */
     public static boolean isUnfinished(String name) {
         return name.endsWith(UNFINISHED);
     }
@@ -213,7 +218,7 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
         return numbered(JOURNAL_PREFIX, number, 10, suffix);
     }
 
-    /** In the digits 0 to 9, whatever the user's language: a format would take that one's. */
+    /** Builds a name with ASCII digits. {@code String.format} would use the digits of the default locale. */
     private static String numbered(String prefix, long number, int digitsMin, String suffix) {
         String digits = Long.toString(number);
         return prefix + "0".repeat(Math.max(0, digitsMin - digits.length())) + digits + suffix;

@@ -1,15 +1,18 @@
 package io.daybook.bookie.disk;
 
 /**
- * The plan of writing in the background what nobody waits for: many small pieces where there is time, so that a journal on the same disk never waits for much
- * of it. Immutable; whoever follows it ends it when somebody waits after all.
+ * Paces a background write by splitting it into small pieces that are spread over a target duration. A journal on the
+ * same disk then never has to wait behind a large write.
+ *
+ * <p>Instances are immutable. The caller stops consulting the limiter when the write becomes urgent.
  */
 public final class WriteRateLimiter {
-    /** Most bytes to write at once; larger writes gain nothing. */
+    /** The maximum size of one write. Larger writes do not improve throughput. */
     public static final int PIECE_BYTES_MAX = 1 << 20;
 
     private static final int PIECE_BYTES_MIN = 64 << 10;
-    private static final long PIECE_NANOS = 5_000_000; // a piece is what is due in this time
+    // A piece is sized to hold the bytes that are due in this interval.
+    private static final long PIECE_NANOS = 5_000_000;
     private static final long PAUSE_NANOS_MAX = 20_000_000;
 
     private final long begun;
@@ -17,9 +20,11 @@ public final class WriteRateLimiter {
     private final long bytes;
 
     /**
-     * @param now when the writing begins, on the loop's clock, ns
-     * @param nanos that it may take; 0 if it is to be done at once
-     * @param bytes of it
+     * Creates a limiter for one background write.
+     *
+     * @param now the start time on the loop's clock, in nanoseconds
+     * @param nanos the target duration, or 0 to write at full speed
+     * @param bytes the total number of bytes to write
      */
     public WriteRateLimiter(long now, long nanos, long bytes) {
         this.begun = now;
@@ -27,13 +32,16 @@ public final class WriteRateLimiter {
         this.bytes = Math.max(1, bytes);
     }
 
-    /** How much to write at once, bytes; a power of two. */
+    /** Returns the number of bytes to write at a time, which is a power of two. */
     public int pieceBytes() {
         double due = (double) bytes * PIECE_NANOS / Math.max(1, nanos);
         return Integer.highestOneBit((int) Math.max(PIECE_BYTES_MIN, Math.min(PIECE_BYTES_MAX, due)));
     }
 
-    /** How long to wait at {@code now}, after {@code written} bytes, before the next piece; at most {@value #PAUSE_NANOS_MAX} ns, and 0 if it is late. */
+    /**
+     * Returns how long to wait before the next piece, given that {@code written} bytes have been written by
+     * {@code now}. The result is at most {@value #PAUSE_NANOS_MAX} ns, and 0 if the write is behind schedule.
+     */
     public long pauseNanos(long now, long written) {
         long due = begun + (long) ((double) written / bytes * nanos);
         return Math.max(0, Math.min(PAUSE_NANOS_MAX, due - now));

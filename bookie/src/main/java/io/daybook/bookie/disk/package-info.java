@@ -1,9 +1,11 @@
 /**
- * The real disk, and where things lie on it.
+ * File system access and the directory layout of a bookie.
  *
- * <p>Read {@link io.daybook.bookie.disk.Layout}, which knows every name, then {@link io.daybook.bookie.disk.FileDisk}, the real twin of
- * {@link io.daybook.base.seam.Disk}, then {@link io.daybook.bookie.disk.DirectoryLock} and {@link io.daybook.bookie.disk.DiskWatch}. A file
- * belongs to the loop that opened it. Nothing here knows what is written in a file.
+ * <p>{@link io.daybook.bookie.disk.Layout} defines all file names. {@link io.daybook.bookie.disk.FileDisk} is the
+ * production implementation of {@link io.daybook.base.seam.Disk}. {@link io.daybook.bookie.disk.DirectoryLock} keeps
+ * other processes out of the directories, and {@link io.daybook.bookie.disk.DiskWatch} monitors free space.
+ *
+ * <p>A file belongs to the loop that opened it. This package does not depend on any file format.
  */
 @NullMarked
 package io.daybook.bookie.disk;

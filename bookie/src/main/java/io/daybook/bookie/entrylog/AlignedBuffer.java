@@ -5,8 +5,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 /**
- * Direct memory whose address suits direct disk access, kept for the life of its owner and grown when one entry needs it. The
- * collector frees it. Belongs to one loop.
+ * A reusable direct buffer that is aligned for direct I/O, and grows when an entry does not fit. The garbage collector
+ * frees its memory. Not thread-safe.
  */
 public final class AlignedBuffer {
     private ByteBuf bytes;
@@ -19,7 +19,7 @@ public final class AlignedBuffer {
         return bytes;
     }
 
-    /** Makes room for {@code capacity} bytes, keeping the first {@code keep}. */
+    /** Returns the buffer, grown if necessary to {@code capacity} bytes. The first {@code keep} bytes are preserved. */
     ByteBuf ensure(int capacity, int keep) {
         if (bytes.capacity() < capacity) {
             ByteBuf larger = Unpooled.wrappedBuffer(AlignedMemory.larger(bytes.capacity(), capacity));

@@ -10,17 +10,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directories of the entry logs, and which of them are written to. One whose disk fails gets nothing more until the next start, since nobody can tell what of a
- * failed write reached it; what it holds is read as far as that works. The first one cannot be spared: it has the index, too.
+ * Tracks which entry log directories are writable.
  *
- * <p>Safe from any loop; only the flush loop gives a directory up.
+ * <p>After a disk failure, a directory receives no more writes until the next restart, because the outcome of a failed
+ * write is unknown. Its existing files are still read where possible. The bookie cannot continue without the first
+ * directory, whose disk also holds the index.
+ *
+ * <p>Thread safety: may be queried from any loop. Only the flush loop marks a directory as failed.
  */
 final class EntryDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(EntryDirectories.class);
 
     private final List<Path> all;
     private volatile List<Path> writable;
-    private Runnable onFailure = () -> {}; // flush loop
+    // Used only on the flush loop.
+    private Runnable onFailure = () -> {};
 
     EntryDirectories(List<Path> all) {
         this.all = List.copyOf(all);
@@ -31,7 +35,7 @@ final class EntryDirectories {
         return all;
     }
 
-    /** Those that are written to, at least the first one. */
+    /** Returns the writable directories, which always include the first directory. */
     List<Path> writable() {
         return writable;
     }
@@ -40,20 +44,22 @@ final class EntryDirectories {
         return writable.contains(directory);
     }
 
-    /** From now on {@code listener} is told, on the flush loop, when one has failed. */
+    /** Sets the listener that is called on the flush loop when a directory has failed. */
     void onFailure(Runnable listener) {
         onFailure = listener;
     }
 
-    /** Where a new file belongs. */
+    /** Returns the directory for a new file with the given number, chosen round-robin. */
     Path of(long number) {
         List<Path> now = writable;
         return now.get((int) (number % now.size()));
     }
 
     /**
-     * A write or sync in {@code directory} has failed; returns whether the others go on without it. They do not for want of room, which may come, nor where the
-     * failure is none of the disk's.
+     * Excludes a directory from further writes after a write or sync in it has failed.
+     *
+     * @return whether the bookie can continue with the other directories; false for the first directory, for a full
+     *     disk, which may recover, and for failures that are not I/O errors
      */
     boolean giveUp(Path directory, Throwable failure) {
         if (directory.equals(all.get(0)) || !isOfDisk(failure)) {
@@ -62,7 +68,7 @@ final class EntryDirectories {
         if (isWritable(directory)) {
             writable = writable.stream().filter(each -> !each.equals(directory)).toList();
             LOG.error(
-                    "storage directory {} has failed and is not written to any more: {}. The bookie goes on with the others, and copies of what cannot be read there are asked of other bookies. Replace the disk, then restart the bookie with bookie.accept-data-loss",
+                    "storage directory {} has failed and is not written to any more: {}. The bookie continues with the other directories, and entries that cannot be read are re-replicated from other bookies. Replace the disk, then restart the bookie with bookie.accept-data-loss",
                     Objects.requireNonNullElse(directory.getParent(), directory),
                     Futures.cause(failure).toString());
             onFailure.run();
@@ -70,7 +76,7 @@ final class EntryDirectories {
         return true;
     }
 
-    /** Whether a write failed since its disk has, not for want of room. */
+    /** Returns whether the failure is an I/O error other than a full disk. */
     static boolean isOfDisk(Throwable failure) {
         Throwable cause = Futures.cause(failure);
         return cause instanceof IOException && !(cause instanceof DiskFullException);

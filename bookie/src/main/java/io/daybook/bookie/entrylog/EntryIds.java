@@ -7,16 +7,18 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few ascending entry ids in few bytes: without holes only the first and the count, else one variable-length gap per id. Immutable.
+ * A compact, immutable list of ascending entry ids. Consecutive ids are stored as the first id and a count. If ids are
+ * missing in between, one varint gap is stored per id.
  */
 public final class EntryIds {
-    /** No block holds more: several records stay below the size at which it is closed. */
+    /** The maximum number of entries in a block: a block with several records never exceeds the target block size. */
     private static final int COUNT_MAX = EntryLogFormat.BLOCK_BYTES / EntryLogFormat.RECORD_HEADER_BYTES;
 
     private final long first;
     private final long last;
     private final int count;
-    private final byte @Nullable [] gaps; // null without holes; else (id − previous id − 1) for each id but the first
+    // For each id after the first, the varint (id - previous id - 1). Null if the ids are consecutive.
+    private final byte @Nullable [] gaps;
 
     private EntryIds(long first, long last, int count, byte @Nullable [] gaps) {
         this.first = first;
@@ -25,7 +27,9 @@ public final class EntryIds {
         this.gaps = gaps;
     }
 
-    /** The first {@code count} of {@code ids}, which ascend strictly from 0 or more; at least one. */
+    /**
+     * Creates a list from the first {@code count} ids, which must be non-empty, non-negative and strictly ascending.
+     */
     public static EntryIds of(long[] ids, int count) {
         long first = ids[0];
         long last = ids[count - 1];
@@ -52,11 +56,11 @@ public final class EntryIds {
     }
 
     public boolean contains(long entryId) {
-        return entryId >= first && entryId <= last && from(entryId) == entryId;
+        return entryId >= first && entryId <= last && ceiling(entryId) == entryId;
     }
 
-    /** The smallest id that is {@code entryId} or more; there must be one. */
-    public long from(long entryId) {
+    /** Returns the smallest id that is at least {@code entryId}. Such an id must exist. */
+    public long ceiling(long entryId) {
         if (gaps == null) {
             return Math.max(first, entryId);
         }
@@ -68,7 +72,7 @@ public final class EntryIds {
         return id;
     }
 
-    /** Hands out each id, ascending. */
+    /** Passes each id to {@code receiver}, in ascending order. */
     public void forEach(LongConsumer receiver) {
         long id = first;
         receiver.accept(id);
@@ -79,7 +83,7 @@ public final class EntryIds {
         }
     }
 
-    /** {@code first (count << 1 | has holes) gaps}. */
+    /** Encodes the list as varints: {@code first}, {@code count << 1 | hasGaps}, and then the gaps. */
     public void writeTo(ByteBuf into) {
         Varint.write(into, first);
         Varint.write(into, (long) count << 1 | (gaps == null ? 0 : 1));
@@ -93,7 +97,7 @@ public final class EntryIds {
         int word = Varint.readInt(from, COUNT_MAX << 1 | 1);
         int count = word >>> 1;
         if (count == 0) {
-            throw new MalformedLogException("a run of no entries");
+            throw new MalformedLogException("a run has no entries");
         }
         if ((word & 1) == 0) {
             return checked(first, first + count - 1, count, null);
@@ -110,7 +114,7 @@ public final class EntryIds {
 
     private static EntryIds checked(long first, long last, int count, byte @Nullable [] gaps) {
         if (last < first) {
-            throw new MalformedLogException("entry ids beyond the largest possible");
+            throw new MalformedLogException("the entry ids of a run overflow");
         }
         return new EntryIds(first, last, count, gaps);
     }

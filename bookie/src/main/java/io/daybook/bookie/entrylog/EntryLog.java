@@ -31,18 +31,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entry-log files of a bookie, and the manifest that says which there must be.
+ * The set of a bookie's entry log files, together with the manifest that lists which files must exist.
  *
- * <p>A file is real once the manifest lists it; the manifest lists it once it, and its directory, are synced. What a crash, or a flush that began again on a
- * full disk, left beside the listed files is deleted at start: the journal, or later files, have all of it (R37). Where no manifest can be read any more, or only one that may be old, every file is kept,
- * and {@link #suspect} says that others may be missing (R27, R67).
+ * <p>A file is committed when the manifest lists it, which happens after the file and its directory have been synced.
+ * Unlisted files, left by a crash or by a flush that restarted on a full disk, are deleted at startup. Their entries
+ * are in the journal or in later files (R37). If no manifest is readable, or only a copy that may be stale, all files
+ * are kept and {@link #suspect} reports that other files may be missing (R27, R67).
  *
- * <p><b>Threads.</b> Belongs to the flush loop, except {@link #path} and {@link #has}, which are safe from any.
+ * <p>Thread safety: belongs to the flush loop, except for {@link #path}, {@link #has} and the methods that are
+ * documented as callable from any loop.
  */
 public final class EntryLog {
     private static final Logger log = LoggerFactory.getLogger(EntryLog.class);
     private static final String PARTIAL = ".partial";
-    private static final long TRIAL_PAUSE = 10_000_000_000L; // ns
+    private static final long TRIAL_PAUSE = 10_000_000_000L;
     private static final int TRIAL_BYTES = 4096;
 
     private final EntryDirectories directories;
@@ -50,15 +52,20 @@ public final class EntryLog {
     private final Loop loop;
     private final DurableFiles durable;
     private final ConcurrentSkipListMap<Long, Path> paths = new ConcurrentSkipListMap<>();
-    private final Set<Path> trials = new TreeSet<>(); // directories that are being tried
+    // Directories with a test write in flight.
+    private final Set<Path> trials = new TreeSet<>();
     private Consumer<Throwable> onNeededDisk = failure -> {};
 
     private Manifest manifest = Manifest.EMPTY;
+    // The most recent manifest update. Updates run one at a time.
     private CompletionStage<Void> changing =
-            CompletableFuture.completedStage(null); // the latest change of the manifest
-    private long nextNumber = 1; // beyond the manifest's when a crash left files
-    private long firstOfThisStart = 1; // files from this number on were written since
-    private Set<Long> missing = Set.of(); // listed files that were not there at the start
+            CompletableFuture.completedStage(null);
+    // The next file number. It can exceed the manifest's value if a crash left unlisted files.
+    private long nextNumber = 1;
+    // Files with this number or a higher one were written since startup.
+    private long firstOfThisStart = 1;
+    // Files that the manifest lists but that were not found at startup.
+    private Set<Long> missing = Set.of();
     private boolean renamed;
     private long nextTrial = Long.MIN_VALUE;
 
@@ -69,44 +76,53 @@ public final class EntryLog {
         this.durable = new DurableFiles(disk, loop);
     }
 
-    /** Opens the files in {@code directories} (at least one, made if missing); tidies up after a crash. Called on {@code loop}. */
+    /**
+     * Opens the entry logs and cleans up after a crash. Must be called on {@code loop}.
+     *
+     * @param directories at least one directory; missing ones are created
+     */
     public static CompletionStage<EntryLog> open(List<Path> directories, Disk disk, Loop loop) {
         EntryLog entryLog = new EntryLog(directories, disk, loop);
         return entryLog.recover().thenApply(done -> entryLog);
     }
 
-    /** The listed files, ascending. */
+    /** Returns the files that the manifest lists, in ascending order. */
     public List<ListedFile> files() {
         return manifest.files();
     }
 
-    /** True if files may be missing of which nobody knows. */
+    /** Returns whether files may have been lost without a record of what they contained. */
     public boolean suspect() {
         return manifest.suspect();
     }
 
-    /** True if files got their right names just now: whatever was found out about the files before may lack them. */
+    /**
+     * Returns whether files were renamed to their canonical names at startup. An existing index may lack those files.
+     */
     public boolean renamed() {
         return renamed;
     }
 
-    /** Whether a listed file was not there at the start. */
+    /** Returns whether a listed file was not found at startup. */
     public boolean isMissing(long number) {
         return missing.contains(number);
     }
 
-    /** Whether a file is missing and that is settled, so that nobody needs to know of it for what it may have said of ledgers. */
+    /**
+     * Returns whether a file is missing and the loss has been handled: the affected ledgers are marked as suspect in
+     * later files, so the missing file can be removed from the manifest.
+     */
     public boolean isLost(long number) {
         return isMissing(number) && number < settledBelow();
     }
 
-    /** Where a file stands, or would stand. */
+    /** Returns the path of a file, or the path that it would get if it does not exist. */
     public Path path(long number) {
         Path known = paths.get(number);
         return known != null ? known : directories.of(number).resolve(Layout.entryLogName(number));
     }
 
-    /** Room for further files, bytes, on the fullest of their disks. Completes on the flush loop. */
+    /** Completes on the flush loop with the free bytes of the fullest writable disk. */
     public Promise<Long> room() {
         Promise<Long> least = loop.promise();
         least.complete(Long.MAX_VALUE);
@@ -117,23 +133,24 @@ public final class EntryLog {
         return least;
     }
 
-    /** A number that no file had. */
+    /** Allocates a file number that has never been used. */
     public long takeNumber() {
         long number = nextNumber++;
         paths.put(number, path(number));
         return number;
     }
 
-    /** What a listed file holds; see {@link EntryLogFile#contents}. */
+    /** Reads the table of contents of a listed file; see {@link EntryLogFile#contents}. */
     public CompletionStage<FileContents> contents(ListedFile listed) {
-        // An adopted file was listed without a size: nothing is known of it but its name.
+        // A file that was adopted without a manifest is listed with size 0, because only its name was known.
         return EntryLogFile.contents(
                 disk, path(listed.number()), listed.number(), listed.size() == 0 ? null : listed, loop);
     }
 
     /**
-     * Lists files that are written and synced; durable, in both copies, when the stage completes. Fails, listing none, if the disk of one has failed: see {@link
-     * #isOnFailedDisk}.
+     * Adds written and synced files to the manifest. The stage completes when both copies of the manifest are durable.
+     * If the disk of any of the files has failed, the stage fails and none of them is added; see
+     * {@link #isOnFailedDisk}.
      */
     public CompletionStage<Void> list(List<ListedFile> finished) {
         return syncDirectories()
@@ -144,7 +161,8 @@ public final class EntryLog {
                     if (failure == null) {
                         return loop.completed(null);
                     }
-                    // the manifest itself met the failure: what these files had is still in memory, and is written anew
+                    // The disk failed while the manifest was being written. The entries of these files are still in
+                    // memory, and the flush writes them again.
                     Set<Long> numbers =
                             finished.stream().map(ListedFile::number).collect(Collectors.toSet());
                     return change(listed -> listed.without(numbers))
@@ -162,30 +180,37 @@ public final class EntryLog {
         return loop.completed(null);
     }
 
-    /** Whether a file stands, or would have stood, on a disk that has failed and that the others go on without. Safe from any loop. */
+    /**
+     * Returns whether a file is assigned to a disk that has been excluded after a failure. May be called from any loop.
+     */
     public boolean isOnFailedDisk(long number) {
         return !directories.isWritable(parent(path(number)));
     }
 
     /**
-     * Takes note that a file could not be written; returns whether the others go on without its disk. Then all that was not listed yet has to be written anew,
-     * to files with other numbers (R32).
+     * Reports that a file could not be written, and returns whether the bookie can continue without that disk. If so,
+     * the caller must rewrite all files that are not yet in the manifest, under new numbers (R32).
      */
     public boolean giveUpDisk(long number, Throwable failure) {
         return directories.giveUp(parent(path(number)), failure);
     }
 
-    /** From now on {@code listener} is told, on the flush loop, when a disk has failed that the others go on without. */
+    /** Sets the listener that is called on the flush loop when a disk has been excluded after a failure. */
     public void onFailedDisk(Runnable listener) {
         directories.onFailure(listener);
     }
 
-    /** From now on {@code listener} is told, on the flush loop, when a trial finds that the disk has failed without which nothing can be written. */
+    /**
+     * Sets the listener that is called on the flush loop when a test write fails on the first disk, which is required.
+     */
     public void onNeededDisk(Consumer<Throwable> listener) {
         onNeededDisk = listener;
     }
 
-    /** Whether the beginning of a file can be read, past the page cache, which may outlive the disk; known once there is a descriptor for it. Completes on the flush loop. */
+    /**
+     * Checks whether the start of a file can be read. The read bypasses the page cache, which can still serve data from
+     * a dead disk. It is retried while file descriptors are exhausted. Completes on the flush loop.
+     */
     public Promise<Boolean> isReadable(long number) {
         return DurableFiles.with(disk.open(path(number), Disk.Access.READ_DIRECT, loop), file -> {
                     int length = Math.max(file.alignment(), EntryLogFormat.BLOCK_HEADER_BYTES);
@@ -204,14 +229,15 @@ public final class EntryLog {
         return readable;
     }
 
-    /** The directories that are written to. Safe from any loop. */
+    /** Returns the writable directories. May be called from any loop. */
     public List<Path> directories() {
         return directories.writable();
     }
 
     /**
-     * Finds out by writing whether the disks work, since something could not be read: a bad sector is damage to some entries, a dead disk to all it has. Safe from
-     * any loop; tries now and then only, however often it is called.
+     * Tests each writable disk with a small write. This is called after a failed read, to distinguish a bad sector,
+     * which affects a few entries, from a dead disk, which affects all of them. The tests are rate-limited. May be
+     * called from any loop.
      */
     public void doubt() {
         loop.execute(() -> {
@@ -225,7 +251,8 @@ public final class EntryLog {
 
     private void tryToWrite(Path directory) {
         if (!trials.add(directory)) {
-            return; // the one before waits still, for a slow disk or for a descriptor
+            // The previous test write is still waiting for a slow disk or for a file descriptor.
+            return;
         }
         Path trial = directory.resolve("trial" + PARTIAL);
         DurableFiles.with(
@@ -241,13 +268,13 @@ public final class EntryLog {
                     disk.delete(trial, loop).whenComplete((gone, stays) -> {
                         trials.remove(directory);
                         if (stays != null) {
-                            log.debug("{} stays until the next start", trial, stays);
+                            log.debug("cannot delete {}; it will be deleted at the next start", trial, stays);
                         }
                     });
                 });
     }
 
-    /** Deletes files of which nothing is needed any more. What a crash leaves of them is deleted at the next start. */
+    /** Removes obsolete files from the manifest and deletes them. After a crash, the next startup deletes the rest. */
     public CompletionStage<Void> drop(Set<Long> numbers) {
         if (numbers.isEmpty()) {
             return loop.completed(null);
@@ -260,7 +287,7 @@ public final class EntryLog {
                 deleted = deleted.thenCompose(before -> disk.delete(path, loop)).exceptionally(stays -> {
                     if (!(Futures.cause(stays) instanceof NoSuchFileException)) {
                         log.warn(
-                                "{} is not needed any more but could not be deleted; the next start tries again",
+                                "cannot delete obsolete file {}; the next start tries again",
                                 path,
                                 stays);
                     }
@@ -271,46 +298,52 @@ public final class EntryLog {
         });
     }
 
-    /** Deletes a file of which nothing is needed any more where there is no room to say so in the manifest: {@link #drop} must follow. */
+    /**
+     * Deletes an obsolete file when the disk is too full to update the manifest. The caller must call {@link #drop}
+     * later.
+     */
     public CompletionStage<Void> deleteListed(long number) {
         return disk.delete(path(number), loop);
     }
 
-    /** Completes when no change of the manifest is under way: whoever comes next may write there. */
+    /** Completes when no manifest update is in flight, so that the directories can be opened again. */
     public CompletionStage<Void> settled() {
         return changing.handle((done, failure) -> null);
     }
 
-    /** Whether a file should be there, or is being written; safe from any loop. */
+    /** Returns whether a file is listed or is being written. May be called from any loop. */
     public boolean has(long number) {
         return paths.containsKey(number);
     }
 
-    /** Notes, durably, that entries of this bookie may be lost, so that absence proves nothing from now on (R81). */
+    /** Durably records that this bookie may have lost entries, so that it stops reporting entries as absent (R81). */
     public CompletionStage<Void> markSuspect() {
         return change(Manifest::asSuspect);
     }
 
-    /** Losses in files below this number are settled; see {@link #clearSuspect}. */
+    /** Returns the file number below which all losses have been handled; see {@link #clearSuspect}. */
     public long settledBelow() {
         return manifest.settled();
     }
 
     /**
-     * Notes, durably, that every ledger which may have lost something until now is known by itself, so that absence proves something again (R80). What says so of the
-     * ledgers is in files written since the start: these may not be forgotten when they get lost.
+     * Durably clears the suspect flag, once every affected ledger has been marked as suspect individually. The bookie
+     * can then report entries of other ledgers as absent again (R80). The individual marks are in files written since
+     * startup, so only the loss of older files counts as handled.
      */
     public CompletionStage<Void> clearSuspect() {
         return change(listed -> listed.settledBelow(firstOfThisStart));
     }
 
-    // ---- start
+    // ---- startup
 
-    /** What lies in the directories. */
+    /** The files found in the directories at startup. */
     private static final class Found {
         private final TreeMap<Long, Path> files = new TreeMap<>();
-        private final TreeMap<Path, Path> misnamed = new TreeMap<>(); // with the right names
-        private final List<Path> unnumbered = new ArrayList<>(); // named like entry-log files, but for the number
+        // Maps the current path of each file to its canonical path.
+        private final TreeMap<Path, Path> misnamed = new TreeMap<>();
+        // Files that are named like entry logs, but whose number cannot be parsed.
+        private final List<Path> unnumbered = new ArrayList<>();
         private final List<Path> leftovers = new ArrayList<>();
     }
 
@@ -318,8 +351,9 @@ public final class EntryLog {
         Found found = new Found();
         CompletionStage<Void> listed = loop.completed(null);
         for (Path directory : directories.all()) {
+            // The process that created the directory may have crashed before syncing its parent.
             listed = listed.thenCompose(before -> durable.make(directory))
-                    .thenCompose(made -> syncParent(directory)) // who made it may not have
+                    .thenCompose(made -> syncParent(directory))
                     .thenCompose(synced -> disk.list(directory, loop))
                     .thenAccept(names -> names.forEach(name -> sortOut(directory, name, found)));
         }
@@ -347,12 +381,12 @@ public final class EntryLog {
             Path other = found.files.put(number, right);
             if (other != null && !other.equals(right)) {
                 throw new BookieException.Refused(
-                        "%s and %s are both entry log %s: one of these disks was away for a time; empty the one that was, and start with bookie.accept-data-loss"
+                        "%s and %s are both entry log %s, because one of these disks was offline for a time; empty that disk, and start with bookie.accept-data-loss"
                                 .formatted(other, right, number));
             }
             if (other != null) {
                 throw new BookieException.Refused(
-                        "%s holds two files that are entry log %s, one of them in the digits of another language; keep the larger one, move the other away and start again"
+                        "%s holds two files that are entry log %s, one of them named with non-ASCII digits; keep the larger one, move the other away and start again"
                                 .formatted(other.getParent(), number));
             }
             if (!file.equals(right)) {
@@ -361,11 +395,11 @@ public final class EntryLog {
         }
     }
 
-    /** Names have the digits 0 to 9, whatever the language of the user was who made the files. */
+    /** Renames files that were created with the digits of another locale, so that all names use ASCII digits. */
     private CompletionStage<Void> rename(TreeMap<Path, Path> misnamed) {
         CompletionStage<Void> done = loop.completed(null);
         for (var file : misnamed.entrySet()) {
-            log.info("{} was named in the digits of another language", file.getValue());
+            log.info("renaming an entry log with non-ASCII digits to {}", file.getValue());
             done = done.thenCompose(before -> disk.rename(file.getKey(), file.getValue(), loop));
         }
         renamed = !misnamed.isEmpty();
@@ -382,13 +416,14 @@ public final class EntryLog {
             TreeMap<Long, Path> unlisted = new TreeMap<>(found.files);
             newest.files().forEach(file -> unlisted.remove(file.number()));
             NavigableMap<Long, Path> unknown = unlisted.tailMap(newest.nextNumber(), true);
-            if (copies.size() == 1 && !unknown.isEmpty()) { // it may be an old one, from a disk that was away
+            if (copies.size() == 1 && !unknown.isEmpty()) {
+                // The only readable copy may be stale, because its disk may have been offline for a time.
                 newest = adopt(newest, unknown);
                 unknown.clear();
             }
             unlisted.forEach((number, path) -> {
                 log.info(
-                        "{} was left by a flush that did not finish and is deleted; its entries are in the journal or in later files",
+                        "deleting {}, which was left by an incomplete flush; its entries are in the journal or in later files",
                         path);
                 found.leftovers.add(path);
                 paths.remove(number);
@@ -406,9 +441,10 @@ public final class EntryLog {
                 .map(ListedFile::number)
                 .filter(number -> !found.files.containsKey(number))
                 .collect(Collectors.toSet());
+        // Missing files get a path too, so that reads report their entries as damaged.
         chosen.files()
-                .forEach(file -> paths.putIfAbsent(file.number(), path(file.number()))); // a missing one is damage
-        // Only what is not right already is written: a full disk has no room for more.
+                .forEach(file -> paths.putIfAbsent(file.number(), path(file.number())));
+        // Rewrite only the copies that differ, so that the bookie can start on a full disk.
         return tidy.thenCompose(
                         done -> chosen.equals(copies.get(copyPath(0))) ? loop.completed(null) : storeFirst(chosen))
                 .thenCompose(
@@ -417,7 +453,7 @@ public final class EntryLog {
                 .thenCompose(done -> deleteOutdated(copies.keySet()));
     }
 
-    /** A copy that is not written any more must not be all that is left one day: it lacks files. */
+    /** Deletes manifest copies that are no longer updated. If one became the only copy, it would omit newer files. */
     private CompletionStage<Void> deleteOutdated(Set<Path> copies) {
         CompletionStage<Void> deleted = loop.completed(null);
         for (Path copy : copies) {
@@ -429,14 +465,17 @@ public final class EntryLog {
         return deleted;
     }
 
-    /** A file whose number cannot be read may be one that is missing: then its entries must not count as lost. */
+    /**
+     * Refuses to start if a file is missing while another file has an unparsable number. They may be the same file, in
+     * which case its entries must not be treated as lost.
+     */
     private void checkNumbered(Found found, @Nullable Manifest newest) {
         if (found.unnumbered.isEmpty()) {
             return;
         }
         String missing = null;
         if (newest == null) {
-            missing = "the manifest that says which numbers there are";
+            missing = "the manifest that lists the file numbers";
         } else {
             for (ListedFile file : newest.files()) {
                 if (!found.files.containsKey(file.number())) {
@@ -447,16 +486,16 @@ public final class EntryLog {
         }
         if (missing != null) {
             throw new BookieException.Refused(
-                    "%s is an entry log without a readable number, and %s is missing; give the file its number back, or move it away if it is not this bookie's, and start again"
+                    "%s is an entry log without a readable number, and %s is missing; restore the file's number, or move the file away if it does not belong to this bookie, and start again"
                             .formatted(found.unnumbered.get(0), missing));
         }
-        log.warn("{} are not named like entry-log files and are left alone", found.unnumbered);
+        log.warn("ignoring {}: the names are not valid entry log names", found.unnumbered);
     }
 
-    /** Lists files of which {@code known} does not tell, and may not tell of others that are missing. */
+    /** Adds files that {@code known} does not list, and sets the suspect flag, because other files may be missing. */
     private static Manifest adopt(Manifest known, NavigableMap<Long, Path> unknown) {
         log.error(
-                "no recent manifest of entry logs can be read; {} files that none lists are kept, and others may be missing",
+                "no recent entry log manifest can be read; keeping {} unlisted files, but others may be missing",
                 unknown.size());
         List<ListedFile> files = new ArrayList<>();
         for (long number : unknown.keySet()) {
@@ -472,7 +511,10 @@ public final class EntryLog {
         return ManifestCopies.path(writable.get(copy == 0 ? 0 : writable.size() - 1), copy);
     }
 
-    /** One change at a time, each made from what the one before left; the failure of one is its caller's alone. */
+    /**
+     * Applies an update to the manifest after all earlier updates have finished. A failed update does not affect later
+     * ones.
+     */
     private CompletionStage<Void> change(UnaryOperator<Manifest> how) {
         Promise<Void> changed = loop.promise();
         CompletionStage<Void> before = changing;
@@ -489,7 +531,7 @@ public final class EntryLog {
         return storeCopy(copyPath(0), next);
     }
 
-    /** In another directory if the disk of this one fails. */
+    /** Writes the second copy of the manifest. If its disk fails, the copy is written to another directory. */
     private CompletionStage<Void> storeSecond(Manifest next) {
         Path path = copyPath(1);
         return storeCopy(path, next)
@@ -506,7 +548,7 @@ public final class EntryLog {
         return durable.replace(path, partial, next.encode());
     }
 
-    /** Of those that are written to; one that fails is not any more. */
+    /** Syncs all writable directories, and excludes any whose disk fails. */
     private CompletionStage<Void> syncDirectories() {
         CompletionStage<Void> synced = loop.completed(null);
         for (Path directory : directories.writable()) {

@@ -25,13 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One entry-log file, opened to find out what it holds: from its footer, or, where the footer fails its checks, from its records, one by one (R67).
- * Belongs to the loop that opened it.
+ * Reads the table of contents of one entry log file. It uses the footer, and scans all records instead if the footer is
+ * damaged (R67). Belongs to the loop that opened the file.
  */
 public final class EntryLogFile {
     private static final Logger log = LoggerFactory.getLogger(EntryLogFile.class);
 
-    /** Bytes looked through at a time where blocks are damaged. */
+    /** The number of bytes read at a time while searching for the next valid block. */
     private static final int SEARCH_BYTES = 256 << 10;
 
     private final DiskFile file;
@@ -45,10 +45,11 @@ public final class EntryLogFile {
     }
 
     /**
-     * What the file holds. Never fails for what it finds: what cannot be read makes the contents incomplete. Fails where the file is there and cannot be
-     * opened, as without the right to read it, or with too many open files: that says nothing of what it holds.
+     * Reads the table of contents of a file. A damaged or missing file does not fail the stage, but yields incomplete
+     * contents. The stage fails if the file exists but cannot be opened, for example because of permissions or too many
+     * open files, since the data may be intact.
      *
-     * @param listing what the manifest says of the file; null if no manifest can be read
+     * @param listing the manifest's record of the file, or null if there is none
      */
     public static CompletionStage<FileContents> contents(
             Disk disk, Path path, long number, @Nullable ListedFile listing, Loop loop) {
@@ -66,39 +67,41 @@ public final class EntryLogFile {
                     if (!(cause instanceof NoSuchFileException)) {
                         return CompletableFuture.<FileContents>failedStage(cause);
                     }
-                    log.error("entry-log file {} is missing; its entries count as damaged", path);
+                    log.error("entry-log file {} is missing; its entries are treated as damaged", path);
                     return CompletableFuture.completedStage(FileContents.lost(number));
                 })
                 .thenCompose(same -> same);
     }
 
     private FileContents lost(Throwable failure) {
-        if (Futures.cause(failure) instanceof Error notOfTheFile) { // such as too little memory
+        if (Futures.cause(failure) instanceof Error notOfTheFile) {
+            // An error such as OutOfMemoryError does not mean that the file is damaged.
             throw notOfTheFile;
         }
         log.error(
-                "entry-log file {} cannot be read; its entries count as damaged", file.path(), Futures.cause(failure));
+                "entry-log file {} cannot be read; its entries are treated as damaged", file.path(), Futures.cause(failure));
         return FileContents.lost(number);
     }
 
     private CompletionStage<FileContents> contents(@Nullable ListedFile listing) {
         return file.size().thenCompose(size -> {
-            boolean whole = listing == null || listing.size() == size;
+            boolean sizeMatches = listing == null || listing.size() == size;
             return fromFooter(size)
                     .handle((contents, failure) -> {
-                        if (contents != null && whole) {
+                        if (contents != null && sizeMatches) {
                             return CompletableFuture.completedStage(contents);
                         }
                         if (failure != null && Futures.cause(failure) instanceof Error notOfTheFile) {
                             throw notOfTheFile;
                         }
                         log.warn(
-                                "the footer of entry-log file {} cannot be used ({}); its records are read one by one",
+                                "the footer of entry-log file {} cannot be used ({}); scanning its records instead",
                                 file.path(),
                                 failure == null
-                                        ? "the manifest tells another size"
+                                        ? "the file size differs from the manifest"
                                         : Futures.cause(failure).getMessage());
-                        // Without a footer nobody knows where the data ends, and so whether all of it is there.
+                        // Without the footer, only the manifest says where the data ends, and thus whether any is
+                        // missing.
                         long dataEnd = listing == null ? size : Math.min(listing.footerOffset(), size);
                         boolean known = listing != null && listing.footerOffset() <= size;
                         return new Scan(dataEnd, known).run();
@@ -158,7 +161,7 @@ public final class EntryLogFile {
         }
         if (entries != trailer.entries()) {
             throw new MalformedLogException(
-                    "the footer names %d entries, the trailer %d".formatted(entries, trailer.entries()));
+                    "the footer lists %d entries, but the trailer says %d".formatted(entries, trailer.entries()));
         }
         return new FileContents(number, true, notes, runs);
     }
@@ -172,7 +175,7 @@ public final class EntryLogFile {
         if (blockOffset > dataEnd - blockLength
                 || position > blockLength - bytes
                 || ids.count() > bytes / RECORD_HEADER_BYTES) {
-            throw new MalformedLogException("the footer has a run of %d entries that no block can hold at offset %d"
+            throw new MalformedLogException("the footer has a run of %d entries that does not fit the block at offset %d"
                     .formatted(ids.count(), blockOffset));
         }
         return new EntryRun(ledgerId, ids, number, blockOffset, blockLength, position, bytes);
@@ -188,27 +191,28 @@ public final class EntryLogFile {
     }
 
     /**
-     * Reads exactly {@code length} bytes into {@code into}, which stays the caller's.
+     * Reads exactly {@code length} bytes into {@code into}, which is borrowed.
      *
-     * @return a failure with EOFException where the file ends before
+     * @return a stage that fails with {@link EOFException} if the file is too short
      */
     public static CompletionStage<Void> readFully(DiskFile file, long position, int length, ByteBuf into) {
         return file.read(position, length, into)
                 .thenCompose(count -> count == length
                         ? CompletableFuture.<Void>completedStage(null)
                         : CompletableFuture.failedStage(
-                                new EOFException("%s ends at %d, but %d bytes from %d should be there"
+                                new EOFException("%s ends at %d, but %d bytes were expected at offset %d"
                                         .formatted(file.path(), position + count, length, position))));
     }
 
-    /** Walks over all blocks, past damaged ones, one step per block. */
+    /** Scans all blocks of the file, one per loop task, and skips damaged ones. */
     private final class Scan {
         private final long dataEnd;
         private final List<LedgerNote> notes = new ArrayList<>();
         private final List<EntryRun> runs = new ArrayList<>();
         private final CompletableFuture<FileContents> result = loop.promise();
 
-        private final ByteBuf latest = Unpooled.buffer(); // of the latest read: there may be very many blocks
+        // Reused for every read, because a file may have very many blocks.
+        private final ByteBuf latest = Unpooled.buffer();
 
         private boolean complete;
         private long at;
@@ -230,7 +234,7 @@ public final class EntryLogFile {
                 return;
             }
             reread(at, (int) Math.min(dataEnd - at, BLOCK_HEADER_BYTES + EntryLogFormat.BLOCK_BYTES + 1024))
-                    .thenCompose(this::whole)
+                    .thenCompose(this::readWholeBlock)
                     .thenAccept(this::step)
                     .whenComplete((done, failure) -> {
                         if (failure == null) {
@@ -239,7 +243,8 @@ public final class EntryLogFile {
                         if (Futures.cause(failure) instanceof IOException) {
                             log.error("entry-log file {} cannot be read at offset {}", file.path(), at, failure);
                             complete = false;
-                            at += EntryLogFormat.BLOCK_ALIGNMENT * 512L; // past the bad sectors
+                            // Skip the bad sectors.
+                            at += EntryLogFormat.BLOCK_ALIGNMENT * 512L;
                             loop.execute(this::next);
                         } else {
                             result.completeExceptionally(Futures.cause(failure));
@@ -251,15 +256,15 @@ public final class EntryLogFile {
             return file.read(position, length, latest.clear()).thenApply(count -> latest);
         }
 
-        /** The bytes, and the rest of the block that starts with them if it is longer. */
-        private CompletionStage<ByteBuf> whole(ByteBuf bytes) {
+        /** Returns {@code bytes} if they contain the whole block, and otherwise reads the block again in full. */
+        private CompletionStage<ByteBuf> readWholeBlock(ByteBuf bytes) {
             BlockHeader header = EntryLogFormat.header(bytes, 0, number, at);
             return header == null || there(header) <= bytes.writerIndex()
                     ? CompletableFuture.completedStage(bytes)
                     : reread(at, there(header));
         }
 
-        /** Bytes of the block, without zeros at its end that the file lacks because it was cut. */
+        /** Returns the length of the block, minus any part (normally padding) that is missing from a truncated file. */
         private int there(BlockHeader header) {
             return (int) Math.min(header.blockLength(), dataEnd - at);
         }
@@ -287,7 +292,7 @@ public final class EntryLogFile {
             loop.execute(this::next);
         }
 
-        /** Looks for the next header, which says itself where it belongs. */
+        /** Searches for the next valid block header. A header can be recognized because it contains its own offset. */
         private void search() {
             long from = at + EntryLogFormat.BLOCK_ALIGNMENT;
             int length = (int) Math.min(dataEnd - from, SEARCH_BYTES);

@@ -6,66 +6,71 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of an entry-log file: blocks of records, blocks of the footer, zeros, and a trailer in the last 64 bytes. Numbers are
- * big-endian. Grammar and worked example: docs/formats/entry-log.md.
+ * Encodes and decodes entry log files. A file consists of data blocks, footer blocks, zero padding and a 64-byte
+ * trailer. Numbers are big-endian. See docs/formats/entry-log.md for the grammar and an example.
  *
- * <p>A block knows the file and the offset it was written for, so that a block that landed elsewhere, or was left by another file, is never
- * taken for data.
+ * <p>Each block header contains the file number and offset of the block. A misdirected write, or stale data from
+ * another file, is therefore never accepted as valid.
  */
 public final class EntryLogFormat {
-    /** First bytes of each block. The last character is the version. */
-    static final int BLOCK_MAGIC = 0x44424531; // DBE1
+    /** The magic number of a block, "DBE1" in ASCII. The last character is the format version. */
+    static final int BLOCK_MAGIC = 0x44424531;
 
-    static final int TRAILER_MAGIC = 0x44425431; // DBT1
+    // "DBT1" in ASCII.
+    static final int TRAILER_MAGIC = 0x44425431;
 
     public static final int BLOCK_HEADER_BYTES = 40;
     public static final int RECORD_HEADER_BYTES = 20;
     static final int TRAILER_BYTES = 64;
     static final int BLOCK_ALIGNMENT = 8;
 
-    /** A block is closed when its records reach this; one record may be larger. A read fetches at least one block. */
+    /**
+     * The target size of a block's records. Only a block with a single record can be larger. Reads fetch whole blocks.
+     */
     public static final int BLOCK_BYTES = 64 << 10;
 
-    /** Largest entry that can be stored, bytes. */
+    /** The maximum size of an entry. */
     public static final int ENTRY_BYTES_MAX = 64 << 20;
 
-    /** Largest block, bytes. */
+    /** The maximum size of a block. */
     static final int BLOCK_BYTES_MAX = ENTRY_BYTES_MAX + 2 * BLOCK_BYTES;
 
     static final byte KIND_DATA = 1;
     static final byte KIND_FOOTER = 2;
 
-    /** Record: an entry. The number stands in the top four bits of the record's first word. */
+    /** The record kind of an entry. The kind is stored in the top four bits of the record's first word. */
     static final int RECORD_ENTRY = 1;
 
-    /** Record: a {@link LedgerNote}; its entry id is −1. */
+    /** The record kind of a {@link LedgerNote}. Its entry id is -1. */
     static final int RECORD_NOTE = 2;
 
-    /** Footer item: a {@link LedgerNote}. */
+    /** The footer item kind of a {@link LedgerNote}. */
     static final byte ITEM_NOTE = 1;
 
-    /** Footer item: a {@link EntryRun}. */
+    /** The footer item kind of an {@link EntryRun}. */
     static final byte ITEM_RUN = 2;
 
     private static final int LENGTH_MASK = 0x0FFF_FFFF;
 
     private EntryLogFormat() {}
 
-    /** What the header of a block says. */
+    /** A decoded block header. */
     record BlockHeader(int bodyCrc, int bodyLength, byte kind, int items) {
         int blockLength() {
             return blockLengthOf(bodyLength);
         }
     }
 
-    /** What a trailer says. */
+    /** A decoded file trailer. */
     record Trailer(long footerOffset, long footerLength, long blocks, long entries) {}
 
     static int blockLengthOf(int bodyLength) {
         return (BLOCK_HEADER_BYTES + bodyLength + BLOCK_ALIGNMENT - 1) / BLOCK_ALIGNMENT * BLOCK_ALIGNMENT;
     }
 
-    /** Writes the header of a block whose body stands behind it in {@code buffer} already, and the zeros after it. */
+    /**
+     * Writes the header and padding of a block whose body is already in {@code buffer}, and returns the block length.
+     */
     static int finishBlock(ByteBuf buffer, int at, int bodyLength, long file, long offset, byte kind, int items) {
         int length = blockLengthOf(bodyLength);
         buffer.setZero(at + BLOCK_HEADER_BYTES + bodyLength, length - BLOCK_HEADER_BYTES - bodyLength);
@@ -80,7 +85,10 @@ public final class EntryLogFormat {
         return length;
     }
 
-    /** The header at index {@code at}, or null if what stands there is not the header of this block. Borrows {@code buffer}. */
+    /**
+     * Decodes the block header at index {@code at}. Returns null if it is invalid or belongs to another file or offset.
+     * Borrows {@code buffer}.
+     */
     static @Nullable BlockHeader header(ByteBuf buffer, int at, long file, long offset) {
         if (buffer.writerIndex() - at < BLOCK_HEADER_BYTES
                 || buffer.getInt(at) != BLOCK_MAGIC
@@ -96,13 +104,15 @@ public final class EntryLogFormat {
         return new BlockHeader(buffer.getInt(at + 8), bodyLength, buffer.getByte(at + 32), buffer.getInt(at + 36));
     }
 
-    /** True if the body of the block at index {@code at} is what was written. Borrows {@code buffer}. */
+    /** Returns whether the body of the block at index {@code at} matches its checksum. Borrows {@code buffer}. */
     static boolean bodyMatches(ByteBuf buffer, int at, BlockHeader header) {
         return buffer.writerIndex() - at >= BLOCK_HEADER_BYTES + header.bodyLength()
                 && crc(buffer, at + BLOCK_HEADER_BYTES, header.bodyLength()) == header.bodyCrc();
     }
 
-    /** Why the block at index {@code at} must not be used, or null if its checksums match. Borrows {@code buffer}. */
+    /**
+     * Verifies the block at index {@code at}. Returns null if it is valid, or else the reason. Borrows {@code buffer}.
+     */
     public static @Nullable String problem(ByteBuf buffer, int at, long file, long offset) {
         BlockHeader header = header(buffer, at, file, offset);
         if (header == null) {
@@ -116,11 +126,11 @@ public final class EntryLogFormat {
 
     static int recordWord(int kind, int length) {
         Check.argument(
-                length <= ENTRY_BYTES_MAX, "an entry of %s bytes; at most %s can be stored", length, ENTRY_BYTES_MAX);
+                length <= ENTRY_BYTES_MAX, "an entry of %s bytes exceeds the maximum of %s", length, ENTRY_BYTES_MAX);
         return kind << 28 | length;
     }
 
-    /** Puts the header of an entry's record, which the {@code length} bytes of the entry follow. Borrows {@code buffer}. */
+    /** Writes the record header for an entry of {@code length} bytes at index {@code at}. Borrows {@code buffer}. */
     public static void putEntryHeader(ByteBuf buffer, int at, long ledgerId, long entryId, int length) {
         putRecordHeader(buffer, at, RECORD_ENTRY, ledgerId, entryId, length);
     }
@@ -131,7 +141,7 @@ public final class EntryLogFormat {
         buffer.setLong(at + 12, entryId);
     }
 
-    /** Bytes after the record header at index {@code at}. Borrows {@code buffer}. */
+    /** Returns the payload length of the record at index {@code at}. Borrows {@code buffer}. */
     public static int recordLength(ByteBuf buffer, int at) {
         return buffer.getInt(at) & LENGTH_MASK;
     }
@@ -140,12 +150,12 @@ public final class EntryLogFormat {
         return buffer.getInt(at) >>> 28;
     }
 
-    /** True if the record at index {@code at} is an entry of {@code ledgerId}. Borrows {@code buffer}. */
+    /** Returns whether the record at index {@code at} is an entry of the given ledger. Borrows {@code buffer}. */
     public static boolean isEntryOf(ByteBuf buffer, int at, long ledgerId) {
         return recordKind(buffer, at) == RECORD_ENTRY && buffer.getLong(at + 4) == ledgerId;
     }
 
-    /** Entry id of the record at index {@code at}. Borrows {@code buffer}. */
+    /** Returns the entry id of the record at index {@code at}. Borrows {@code buffer}. */
     public static long recordEntry(ByteBuf buffer, int at) {
         return buffer.getLong(at + 12);
     }
@@ -161,7 +171,10 @@ public final class EntryLogFormat {
         buffer.setInt(at + 4, crc(buffer, at + 8, TRAILER_BYTES - 8));
     }
 
-    /** The trailer at index {@code at}, or null if there is none of this file. Borrows {@code buffer}. */
+    /**
+     * Decodes the trailer at index {@code at}. Returns null if it is invalid or belongs to another file. Borrows
+     * {@code buffer}.
+     */
     static @Nullable Trailer trailer(ByteBuf buffer, int at, long file) {
         if (buffer.writerIndex() - at < TRAILER_BYTES
                 || buffer.getInt(at) != TRAILER_MAGIC

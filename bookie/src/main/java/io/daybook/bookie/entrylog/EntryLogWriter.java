@@ -18,16 +18,19 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Writes one entry-log file, once, from front to back: records by ascending ledger and entry, then the footer.
+ * Writes one entry log file sequentially: first the records, sorted by ledger and entry id, and then the footer.
  *
- * <p>{@link #add} only fills the buffer. When {@link #wantsToWrite}, or before, the caller must await {@link #write} before it adds more. Belongs to the loop
- * that created it; promises complete there. After a failure the file is worthless: close it and never list it (R38).
+ * <p>{@link #add} only appends to a buffer. The caller may call {@link #write} at any time, and must do so when
+ * {@link #isBufferFull} returns true. No records may be added while a write is in flight. After a failure the file is
+ * unusable: the caller must close it and never add it to the manifest (R38).
+ *
+ * <p>Thread safety: belongs to the loop that created it, and promises complete on that loop.
  */
 public final class EntryLogWriter {
-    /** Most bytes of one write. */
+    /** The number of buffered bytes at which the buffer must be written. */
     private static final int WRITE_BYTES = WriteRateLimiter.PIECE_BYTES_MAX;
 
-    /** Capacity of the buffer a writer should be given. */
+    /** The recommended capacity of the buffer passed to {@link #create}. */
     public static final int BUFFER_BYTES = WRITE_BYTES + 3 * BLOCK_BYTES;
 
     private static final int FOOTER_BLOCK_BYTES = 32 << 10;
@@ -37,18 +40,22 @@ public final class EntryLogWriter {
     private final AlignedBuffer aligned;
 
     private ByteBuf buffer;
-    private long written; // file offset of the first byte of the buffer
-    private int blockStart; // index in the buffer; what stands before it is whole blocks
-    private int end; // index in the buffer of the next byte
+    // The file offset of the first byte in the buffer.
+    private long written;
+    // The buffer index of the current block. All bytes before it belong to finished blocks.
+    private int blockStart;
+    // The buffer index at which the next byte is added.
+    private int end;
     private int recordsInBlock;
-    private int uncopied; // bytes of records that were noted and not copied yet
+    // The size of the records that were declared with addRecord but not yet copied.
+    private int uncopied;
 
     private final List<EntryRun> runs = new ArrayList<>();
     private final List<LedgerNote> notes = new ArrayList<>();
     private long blocks;
     private long entries;
 
-    // the runs of the block in progress
+    // Collects the runs of the current block.
     private RunCollector collector = new RunCollector();
 
     private EntryLogWriter(DiskFile file, long number, AlignedBuffer aligned) {
@@ -59,7 +66,7 @@ public final class EntryLogWriter {
         startBlock(0);
     }
 
-    /** Makes the file; it must not exist. The buffer belongs to the writer until it is closed. */
+    /** Creates the file, which must not exist. The writer uses {@code buffer} exclusively until it is closed. */
     public static Promise<EntryLogWriter> create(Disk disk, Path path, long number, AlignedBuffer buffer, Loop loop) {
         return disk.create(path, Disk.Access.DIRECT, loop).thenApply(file -> new EntryLogWriter(file, number, buffer));
     }
@@ -68,12 +75,12 @@ public final class EntryLogWriter {
         return number;
     }
 
-    /** Bytes of the file so far. */
+    /** Returns the current size of the file in bytes, including buffered data. */
     public long size() {
         return written + end;
     }
 
-    /** Adds a note; the next record must belong to the same or a later ledger. */
+    /** Adds a note. The next record must belong to the same ledger or one with a higher id. */
     public void add(LedgerNote note) {
         ByteBuf body = Unpooled.buffer(64);
         note.writeTo(body);
@@ -81,14 +88,14 @@ public final class EntryLogWriter {
         notes.add(note);
     }
 
-    /** Adds the {@code length} bytes of an entry that start at {@code index} of {@code from}, which is borrowed. */
+    /** Adds an entry by copying {@code length} bytes at {@code index} of {@code from}, which is borrowed. */
     public void add(long ledgerId, long entryId, ByteBuf from, int index, int length) {
         add(EntryLogFormat.RECORD_ENTRY, ledgerId, entryId, from, index, length);
         entries++;
     }
 
     private void add(int kind, long ledgerId, long entryId, ByteBuf from, int index, int length) {
-        Check.state(!wantsToWrite(), "entry-log file %s was given records while it waited to be written", number);
+        Check.state(!wantsToWrite(), "a record was added to entry-log file %s while its buffer was full", number);
         int recordBytes = RECORD_HEADER_BYTES + length;
         if (recordsInBlock > 0 && end - blockStart - BLOCK_HEADER_BYTES + recordBytes > BLOCK_BYTES) {
             finishBlock();
@@ -107,21 +114,21 @@ public final class EntryLogWriter {
     }
 
     /**
-     * Begins to add entries whose records stand one after the other in memory as they will in the file: {@link #addRecord} for each, as long as
-     * there is room, then {@link #copy} once.
+     * Starts a bulk copy of records that are already contiguous in memory in the file's format. The caller then calls
+     * {@link #addRecord} for each record that fits, and finally {@link #copy} once.
      *
-     * @param recordBytes of the first one
-     * @return bytes of records that there is room for, at least {@code recordBytes}
+     * @param recordBytes the size of the first record
+     * @return the number of record bytes that fit, which is at least {@code recordBytes}
      */
     public int begin(int recordBytes) {
-        Check.state(!wantsToWrite(), "entry-log file %s was given records while it waited to be written", number);
+        Check.state(!wantsToWrite(), "a record was added to entry-log file %s while its buffer was full", number);
         if (recordsInBlock > 0 && end - blockStart - BLOCK_HEADER_BYTES + recordBytes > BLOCK_BYTES) {
             finishBlock();
         }
         return Math.max(recordBytes, BLOCK_BYTES - (end - blockStart - BLOCK_HEADER_BYTES));
     }
 
-    /** Takes note of the next record, {@code recordBytes} long with its header. */
+    /** Declares the next record of a bulk copy. {@code recordBytes} includes the record header. */
     public void addRecord(long ledgerId, long entryId, int recordBytes) {
         collector.add(ledgerId, entryId, end - blockStart + uncopied, recordBytes);
         uncopied += recordBytes;
@@ -129,7 +136,9 @@ public final class EntryLogWriter {
         entries++;
     }
 
-    /** Copies the records noted since {@link #begin}, which start at {@code index} of {@code from}; that is borrowed. */
+    /**
+     * Copies the records declared since {@link #begin}. They start at {@code index} of {@code from}, which is borrowed.
+     */
     public void copy(ByteBuf from, int index) {
         buffer = aligned.ensure(end + uncopied + EntryLogFormat.BLOCK_ALIGNMENT, end);
         buffer.setBytes(end, from, index, uncopied);
@@ -163,22 +172,23 @@ public final class EntryLogWriter {
         recordsInBlock = 0;
     }
 
-    /** True when no more may be added before a write. */
+    /** Returns whether {@link #write} must be called before more records are added. */
     public boolean wantsToWrite() {
         return blockStart >= WRITE_BYTES;
     }
 
-    /** Bytes of whole blocks that wait in the buffer. */
+    /** Returns the size of the finished blocks in the buffer. */
     public int waiting() {
         return blockStart;
     }
 
-    /** Writes the whole blocks that wait, except for what does not fill the last aligned unit. */
+    /** Writes the finished blocks, rounded down to the file's alignment. The remainder stays in the buffer. */
     public CompletionStage<Void> write() {
         int alignment = file.alignment();
         int bytes = blockStart / alignment * alignment;
         return file.write(written, buffer.retainedSlice(0, bytes)).thenRun(() -> {
-            buffer.setBytes(0, buffer.slice(bytes, end - bytes)); // the block in progress moves to the front
+            // Move the unwritten remainder to the front of the buffer.
+            buffer.setBytes(0, buffer.slice(bytes, end - bytes));
             written += bytes;
             blockStart -= bytes;
             end -= bytes;
@@ -186,9 +196,10 @@ public final class EntryLogWriter {
     }
 
     /**
-     * Writes what is left, the footer and the trailer, syncs, and closes the file. Not durable before its directory is synced (R34).
+     * Writes the remaining data, the footer and the trailer, and then syncs and closes the file. The file is not
+     * durable until its directory is also synced (R34).
      *
-     * @return what the file holds and where its footer is
+     * @return the file's manifest record and table of contents
      */
     public CompletionStage<Finished> finish() {
         finishBlock();
@@ -258,11 +269,11 @@ public final class EntryLogWriter {
         run.ids().writeTo(footer);
     }
 
-    /** Gives the file up after a failure. */
+    /** Closes the file after a failure. */
     public CompletionStage<Void> abandon() {
         return file.close();
     }
 
-    /** A file that is written and synced. */
+    /** Describes a file that has been written and synced. */
     public record Finished(ListedFile listing, FileContents contents) {}
 }

@@ -3,12 +3,12 @@ package io.daybook.bookie.entrylog;
 import java.util.List;
 
 /**
- * What one entry-log file holds.
+ * The table of contents of one entry log file.
  *
- * @param file number of the file
- * @param complete false when parts of the file could not be read, so that nobody knows what else it held
- * @param notes what the file says about ledgers, by ascending ledger id
- * @param runs where entries stand, by ascending ledger id, then entry id; no entry twice
+ * @param file the number of the file
+ * @param complete false if parts of the file could not be read, so that it may have held more than is listed here
+ * @param notes the ledger state stored in the file, sorted by ledger id
+ * @param runs the locations of the entries, sorted by ledger id and entry id, without duplicates
  */
 public record FileContents(long file, boolean complete, List<LedgerNote> notes, List<EntryRun> runs) {
 
@@ -17,7 +17,7 @@ public record FileContents(long file, boolean complete, List<LedgerNote> notes, 
         runs = List.copyOf(runs);
     }
 
-    /** Of a file that is gone. */
+    /** Returns the contents of a missing or unreadable file, which are empty and incomplete. */
     public static FileContents lost(long file) {
         return new FileContents(file, false, List.of(), List.of());
     }

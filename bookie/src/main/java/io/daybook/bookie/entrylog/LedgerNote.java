@@ -7,15 +7,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * News of one ledger beside its entries. Notes add up: {@link #then} joins an older with a newer one, in any grouping the same. Byte arrays
- * are not to be changed.
+ * An update to the stored state of a ledger, such as its key or fence. Notes are written to entry logs along with the
+ * entries. The current state is obtained by combining all notes in order with {@link #merge}, which is associative. The
+ * byte arrays must not be modified.
  *
- * @param forgotten everything known of the ledger before this note is void
- * @param masterKey null if the note does not say
- * @param fenced true if fenced; false says nothing, since no ledger is ever un-fenced (R26)
- * @param explicitLac the LAC packet, null if the note does not say
- * @param lastEntry highest entry id, −1 if none
- * @param maxLac highest last confirmed id in entries and packets, −1 if none
+ * @param forgotten whether the ledger was deleted, which voids all earlier notes and entries
+ * @param masterKey the stored key record, or null for no change
+ * @param fenced true if the ledger is fenced; false means no change, because a fence is never removed (R26)
+ * @param suspect the change to the suspect flag, if any
+ * @param explicitLac the explicit LAC (last add confirmed) packet, or null for no change
+ * @param lastEntry the highest entry id, or -1 if there is none
+ * @param maxLac the highest LAC seen in entries and packets, or -1 if there is none
  */
 public record LedgerNote(
         long ledgerId,
@@ -27,7 +29,7 @@ public record LedgerNote(
         long lastEntry,
         long maxLac) {
 
-    /** Whether entries or fences may have been lost (R81). */
+    /** Whether this bookie may have lost entries or the fence of the ledger (R81). The ordinal is stored on disk. */
     public enum Suspicion {
         UNSAID,
         NO,
@@ -41,12 +43,12 @@ public record LedgerNote(
     private static final int LAC = 8;
     private static final int SUSPECT_SHIFT = 4;
 
-    /** A note that says nothing. */
+    /** Returns a note that changes nothing. */
     public static LedgerNote nothing(long ledgerId) {
         return new LedgerNote(ledgerId, false, null, false, Suspicion.UNSAID, null, -1, -1);
     }
 
-    /** All that {@code state} says; its highest ids are not taken. */
+    /** Returns a note with the key, flags and LAC packet of {@code state}. Its last entry id and LAC are not copied. */
     public static LedgerNote of(long ledgerId, StoredLedger state) {
         return new LedgerNote(
                 ledgerId,
@@ -79,7 +81,9 @@ public record LedgerNote(
         return new LedgerNote(ledgerId, true, null, false, Suspicion.UNSAID, null, -1, -1);
     }
 
-    /** What both together say, {@code newer} having the last word where they differ. */
+    /**
+     * Combines this note with a later one. Values in {@code newer} take precedence, but ids and the LAC never decrease.
+     */
     public LedgerNote then(LedgerNote newer) {
         if (newer.forgotten) {
             return newer;
@@ -96,7 +100,7 @@ public record LedgerNote(
                 Math.max(maxLac, newer.maxLac));
     }
 
-    /** The same with the highest ids raised to at least these. */
+    /** Returns this note with the last entry id and the LAC raised to at least the given values. */
     public LedgerNote withIds(long lastEntryAtLeast, long maxLacAtLeast) {
         if (lastEntryAtLeast <= lastEntry && maxLacAtLeast <= maxLac) {
             return this;
@@ -112,14 +116,14 @@ public record LedgerNote(
                 Math.max(maxLac, maxLacAtLeast));
     }
 
-    /** The same without the word that what came before is void. */
+    /** Returns this note with the {@code forgotten} flag cleared. */
     public LedgerNote withoutForgotten() {
         return forgotten
                 ? new LedgerNote(ledgerId, false, masterKey, fenced, suspect, explicitLac, lastEntry, maxLac)
                 : this;
     }
 
-    /** True if it says nothing that is worth keeping. */
+    /** Returns whether this note changes nothing. */
     public boolean isEmpty() {
         return !forgotten
                 && masterKey == null
@@ -130,17 +134,17 @@ public record LedgerNote(
                 && maxLac < 0;
     }
 
-    /** As the rest of the bookie sees it. */
+    /** Converts this note to the ledger state that the rest of the bookie uses. */
     public StoredLedger state() {
         return new StoredLedger(masterKey, fenced, suspect == Suspicion.YES, explicitLac, lastEntry, maxLac);
     }
 
-    /** Bytes it takes on the heap, about. */
+    /** Returns the approximate heap size of this note. */
     public int heapBytes() {
         return 96 + (masterKey == null ? 0 : masterKey.length) + (explicitLac == null ? 0 : explicitLac.length);
     }
 
-    /** {@code flags(1) [key] [lac] lastEntry(8) maxLac(8)}; the ledger id stands elsewhere. */
+    /** Encodes this note as {@code flags(1) [key] [lac] lastEntry(8) maxLac(8)}. The ledger id is stored separately. */
     public void writeTo(ByteBuf into) {
         into.writeByte((forgotten ? FORGOTTEN : 0)
                 | (fenced ? FENCED : 0)
@@ -159,7 +163,7 @@ public record LedgerNote(
 
     public static LedgerNote readFrom(long ledgerId, ByteBuf from) {
         if (!from.isReadable()) {
-            throw new MalformedLogException("a ledger note is cut off");
+            throw new MalformedLogException("a ledger note is truncated");
         }
         int flags = from.readUnsignedByte();
         int suspect = flags >>> SUSPECT_SHIFT;
@@ -169,7 +173,7 @@ public record LedgerNote(
         byte[] key = (flags & KEY) != 0 ? readBlob(from) : null;
         byte[] lac = (flags & LAC) != 0 ? readBlob(from) : null;
         if (from.readableBytes() < 16) {
-            throw new MalformedLogException("a ledger note is cut off");
+            throw new MalformedLogException("a ledger note is truncated");
         }
         long lastEntry = from.readLong();
         long maxLac = from.readLong();
@@ -187,7 +191,7 @@ public record LedgerNote(
     private static void writeBlob(ByteBuf into, byte[] blob) {
         if (blob.length > BLOB_MAX) {
             throw new IllegalArgumentException(
-                    "a key or packet of %d bytes; at most %d can be kept".formatted(blob.length, BLOB_MAX));
+                    "a key or LAC packet of %d bytes exceeds the maximum of %d".formatted(blob.length, BLOB_MAX));
         }
         Varint.write(into, blob.length);
         into.writeBytes(blob);
@@ -196,13 +200,13 @@ public record LedgerNote(
     private static byte[] readBlob(ByteBuf from) {
         byte[] blob = new byte[Varint.readInt(from, Math.min(BLOB_MAX, from.readableBytes()))];
         if (from.readableBytes() < blob.length) {
-            throw new MalformedLogException("a key or packet is cut off");
+            throw new MalformedLogException("a key or LAC packet is truncated");
         }
         from.readBytes(blob);
         return blob;
     }
 
-    /** The id a LAC packet carries (its bytes 8 to 15), −1 without a packet. */
+    /** Returns the LAC in bytes 8 to 15 of a packet, or -1 if there is no packet. */
     private static long lacOf(byte @Nullable [] packet) {
         return packet == null || packet.length < 16
                 ? -1

@@ -1,10 +1,10 @@
 package io.daybook.bookie.entrylog;
 
 /**
- * A file as the manifest lists it.
+ * The manifest's record of an entry log file.
  *
- * @param number 1 or more; a larger number was written later
- * @param size bytes
- * @param footerOffset where the footer starts: the end of the data blocks
+ * @param number the file number, starting at 1; files with higher numbers were written later
+ * @param size the file size in bytes
+ * @param footerOffset the offset of the footer, which is also the end of the data blocks
  */
 public record ListedFile(long number, long size, long footerOffset) {}

@@ -7,18 +7,19 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What the manifest of entry logs says that no bookie uses; reading it changes nothing, as opening an {@link EntryLog} would.
+ * A read-only view of the entry log manifest of a stopped bookie, for offline tools. Unlike opening an
+ * {@link EntryLog}, reading this view changes nothing on disk.
  *
- * @param copies how many of its two copies can be read
- * @param suspect whether files may be missing of which nobody knows
- * @param files which there must be, ascending by number
+ * @param copies how many of the two manifest copies are readable
+ * @param suspect whether files may have been lost without a record of what they contained
+ * @param files the files that must exist, sorted by number
  */
 public record ListedFiles(int copies, boolean suspect, List<ListedFile> files) {
     public ListedFiles {
         files = List.copyOf(files);
     }
 
-    /** Reads the copies in {@code directories}. Called, and completes, on {@code loop}. */
+    /** Reads the manifest from {@code directories}. Must be called on {@code loop}, and completes on it. */
     public static CompletionStage<ListedFiles> read(List<Path> directories, Disk disk, Loop loop) {
         return ManifestCopies.read(directories, disk, loop).thenApply(copies -> {
             Manifest newest = ManifestCopies.newest(copies);

@@ -1,6 +1,6 @@
 package io.daybook.bookie.entrylog;
 
-/** Bytes of a file that cannot be what was written there; the message says which and why. */
+/** Thrown when data read from an entry log or the index is corrupt. The message says what is wrong. */
 public final class MalformedLogException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

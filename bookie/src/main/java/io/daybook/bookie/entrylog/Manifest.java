@@ -8,16 +8,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which entry-log files there must be. Written whole, twice, so that damage to one copy costs nothing. Immutable.
+ * The immutable list of entry log files that must exist. It is always written in full and in two copies, so that damage
+ * to one copy loses nothing.
  *
- * @param sequence grows with each version
- * @param nextNumber larger than the number of any listed file
- * @param suspect true while files may have been lost without a trace: absence proves nothing then (R27)
- * @param settled what files of lower numbers told of ledgers is told again by later ones (R79)
- * @param files ascending by number
+ * @param sequence the version, which increases with each update
+ * @param nextNumber a number higher than that of any listed file
+ * @param suspect true while files may have been lost unnoticed, so that the bookie must not report entries as absent
+ *     (R27)
+ * @param settled losses in files below this number have been handled: later files hold the state of the affected
+ *     ledgers (R79)
+ * @param files the files, sorted by number
  */
 record Manifest(long sequence, long nextNumber, boolean suspect, long settled, List<ListedFile> files) {
-    private static final int MAGIC = 0x44424D32; // DBM2
+    // "DBM2" in ASCII.
+    private static final int MAGIC = 0x44424D32;
     private static final int HEADER_BYTES = 40;
     private static final int FILE_BYTES = 24;
 
@@ -48,7 +52,10 @@ record Manifest(long sequence, long nextNumber, boolean suspect, long settled, L
         return new Manifest(sequence + 1, nextNumber, false, number, files);
     }
 
-    /** {@code magic crc sequence next settled suspect count (number size footerOffset)*}; the checksum covers all that follows it. */
+    /**
+     * Encodes the manifest as {@code magic crc sequence next settled suspect count (number size footerOffset)*}. The
+     * checksum covers everything after it.
+     */
     ByteBuf encode() {
         ByteBuf bytes = Unpooled.buffer(HEADER_BYTES + FILE_BYTES * files.size());
         bytes.writeInt(MAGIC);
@@ -67,7 +74,7 @@ record Manifest(long sequence, long nextNumber, boolean suspect, long settled, L
         return bytes;
     }
 
-    /** The manifest that {@code bytes} are, or null if they are none. Borrows them. */
+    /** Decodes a manifest, or returns null if the bytes are not a valid one. Borrows {@code bytes}. */
     static @Nullable Manifest decode(ByteBuf bytes) {
         int length = bytes.writerIndex();
         if (length < HEADER_BYTES

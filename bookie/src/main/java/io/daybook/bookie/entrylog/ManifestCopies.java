@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copies of the manifest: number 0 in the first directory, number 1 in the last one that is written to. After the failure of a disk there may be an old one
- * somewhere else, so all directories are looked through.
+ * Locates and reads the two copies of the entry log manifest. Copy 0 is in the first directory, and copy 1 is in the
+ * last writable directory. After a disk failure a stale copy may exist elsewhere, so all directories are searched.
  */
 final class ManifestCopies {
     private static final Logger LOG = LoggerFactory.getLogger(ManifestCopies.class);
@@ -32,7 +32,7 @@ final class ManifestCopies {
         return directory.resolve("entries.manifest-" + copy);
     }
 
-    /** The newest of {@code copies}, of equal ones the first; null if there is none. */
+    /** Returns the copy with the highest sequence number, or null if there is none. The first copy wins a tie. */
     static @Nullable Manifest newest(Map<Path, Manifest> copies) {
         Manifest newest = null;
         for (Manifest copy : copies.values()) {
@@ -43,7 +43,10 @@ final class ManifestCopies {
         return newest;
     }
 
-    /** All copies that can be read. Why a file cannot be opened says nothing of what it holds: then this fails. Called, and completes, on {@code loop}. */
+    /**
+     * Reads all valid copies. Fails if a copy exists but cannot be opened, because it may be intact and the newest.
+     * Must be called on {@code loop}, and completes on it.
+     */
     static CompletionStage<Map<Path, Manifest>> read(List<Path> directories, Disk disk, Loop loop) {
         Map<Path, Manifest> copies = new LinkedHashMap<>();
         CompletionStage<Map<Path, Manifest>> all = loop.completed(copies);
@@ -83,7 +86,7 @@ final class ManifestCopies {
                 }));
         return content.handle((read, failure) -> {
             if (read == null) {
-                LOG.error("{} is damaged; its other copy is used", path, failure);
+                LOG.error("manifest {} is damaged; using the other copy", path, failure);
             }
             return read;
         });

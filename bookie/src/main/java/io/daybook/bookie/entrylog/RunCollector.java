@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Makes runs out of the entry records of one block, in the order they stand there. */
+/** Groups the entry records of one block into {@link EntryRun}s. Records must be added in the order of the block. */
 final class RunCollector {
     private final List<Part> parts = new ArrayList<>();
 
@@ -31,7 +31,7 @@ final class RunCollector {
         bytes += recordBytes;
     }
 
-    /** Ends the run in progress: what comes next does not follow it directly. */
+    /** Ends the current run, because the next entry is not adjacent to it. */
     void finish() {
         if (count > 0) {
             parts.add(new Part(ledgerId, EntryIds.of(ids, count), position, bytes));
@@ -39,7 +39,7 @@ final class RunCollector {
         }
     }
 
-    /** Moves the runs of the block, whose place is known now, to {@code runs}. */
+    /** Moves the collected runs to {@code runs}, once the location of their block is known. */
     void take(long file, long blockOffset, int blockLength, List<EntryRun> runs) {
         finish();
         for (Part part : parts) {

@@ -2,13 +2,16 @@ package io.daybook.bookie.entrylog;
 
 import io.netty.buffer.ByteBuf;
 
-/** Numbers of 0 and more in 1 to 9 bytes, seven bits each, lowest first. Borrows the buffers. */
+/**
+ * Encodes non-negative numbers in 1 to 9 bytes, with seven bits per byte, least significant bits first. All methods
+ * borrow their buffers.
+ */
 public final class Varint {
     private Varint() {}
 
     public static void write(ByteBuf into, long number) {
         if (number < 0) {
-            throw new IllegalArgumentException("a variable-length number is 0 or more, not " + number);
+            throw new IllegalArgumentException("a varint must not be negative, but is " + number);
         }
         long rest = number;
         while (rest > 0x7F) {
@@ -18,12 +21,16 @@ public final class Varint {
         into.writeByte((int) rest);
     }
 
-    /** Reads one number; throws {@link MalformedLogException} if none is there. */
+    /**
+     * Reads a varint.
+     *
+     * @throws MalformedLogException if it is truncated or too long
+     */
     public static long read(ByteBuf from) {
         long number = 0;
         for (int shift = 0; shift < 63; shift += 7) {
             if (!from.isReadable()) {
-                throw new MalformedLogException("a number is cut off");
+                throw new MalformedLogException("a varint is truncated");
             }
             byte next = from.readByte();
             number |= (long) (next & 0x7F) << shift;
@@ -31,14 +38,14 @@ public final class Varint {
                 return number;
             }
         }
-        throw new MalformedLogException("a number has more than 9 bytes");
+        throw new MalformedLogException("a varint has more than 9 bytes");
     }
 
-    /** Reads one number that must be from 0 to {@code max}. */
+    /** Reads a varint that must not exceed {@code max}. */
     public static int readInt(ByteBuf from, int max) {
         long number = read(from);
         if (number > max) {
-            throw new MalformedLogException("a number is %d but at most %d is possible".formatted(number, max));
+            throw new MalformedLogException("a varint is %d, but the maximum is %d".formatted(number, max));
         }
         return (int) number;
     }

@@ -1,10 +1,13 @@
 /**
- * Where entries finally live: files of checksummed blocks, each file written once and never changed.
+ * Entry logs: the immutable files of checksummed blocks in which a bookie stores entries for the long term.
  *
- * <p>Read {@link io.daybook.bookie.entrylog.EntryLogFormat}, then {@link io.daybook.bookie.entrylog.EntryLogWriter}, which makes one file, {@link
- * io.daybook.bookie.entrylog.EntryLogFile}, which finds out what a file holds, and {@link io.daybook.bookie.entrylog.EntryLog}, the set of files that
- * a manifest lists. Writing belongs to the flush loop, reading to the loop that opened the file. Nothing here knows caches, or how a
- * location is looked up. Formats: docs/formats/entry-log.md.
+ * <p>{@link io.daybook.bookie.entrylog.EntryLogFormat} defines the encoding.
+ * {@link io.daybook.bookie.entrylog.EntryLogWriter} writes one file, and
+ * {@link io.daybook.bookie.entrylog.EntryLogFile} reads its table of contents.
+ * {@link io.daybook.bookie.entrylog.EntryLog} manages the set of files and their manifest.
+ *
+ * <p>Files are written on the flush loop, and read on the loop that opened them. This package does not depend on the
+ * caches or the index. The format is described in docs/formats/entry-log.md.
  */
 @NullMarked
 package io.daybook.bookie.entrylog;

@@ -23,24 +23,29 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells where entries stand in the entry-log files, and what is known of each ledger. Where an entry was written twice, the file with the larger number counts.
+ * Maps entries to their locations in the entry logs, and stores the state of each ledger. If an entry was written more
+ * than once, the copy in the file with the highest number is the current one.
  *
- * <p>It is filled file by file. After a crash the files published last may be unknown again, never others: what is known is always that of the first files.
+ * <p>Files are added ("published") one at a time, in ascending order. A crash can lose only the most recently published
+ * files, so the index always covers a prefix of the files.
  *
- * <p><b>Threads.</b> Safe from loops that may block; one of them publishes and clears. Throws {@link BookieException.Damaged} if rows cannot be
- * read or changed; its cause is a DiskFullException where only room is missing.
+ * <p><b>Rows.</b> The index has one row per file, one per ledger, and one per {@link EntryRun}. Runs in different files
+ * can overlap, because journal replay and ledger recovery write entries again. Each run's row therefore stores a
+ * <em>floor</em>: the lowest first entry of all runs that span this run's first entry. A lookup seeks to the last run
+ * that starts at or before the entry, and scans backwards to that run's floor. Without overlap it reads one row.
  *
- * <p><b>Rows.</b> There is one per file, one per ledger, one per run.
- * <p>Runs of different files can overlap, since entries are written again by a replay or a recovery. Each run's row therefore tells its <em>floor</em>:
- * the smallest first entry of all runs that reach over its own first entry. A look-up goes to the last run that starts at or before the entry,
- * and back to that run's floor, which without overlap is the same row.
+ * <p><b>Threads.</b> May be used from any loop that may block, but only one loop may modify the index.
+ *
+ * <p><b>Failures.</b> Methods throw {@link BookieException.Damaged} if rows cannot be read or written. The cause is a
+ * {@code DiskFullException} if the only problem is a full disk.
  */
 public final class EntryIndex implements AutoCloseable {
     private static final byte FILE = 'F';
     static final byte LEDGER = 'L';
     private static final byte RUN = 'R';
     private static final int RUN_KEY_BYTES = 25;
-    private static final int CHANGES_MAX = 10_000; // of one step, so that a large ledger needs no large one
+    // The maximum size of a write batch, which bounds the memory needed to delete a large ledger.
+    private static final int CHANGES_MAX = 10_000;
 
     private final Rows rows;
 
@@ -49,24 +54,28 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /**
-     * In RocksDB, in a folder of its own; blocks. A damaged one is emptied; fails with {@link BookieException.Refused} if it cannot be used for another reason.
+     * Opens an index that is stored in RocksDB in its own directory. A damaged index is emptied. This method blocks.
      *
-     * @param memory bounds what it caches and buffers
-     * @param openFiles most files that it keeps open, as far as that is more than the few without which it does not work
+     * @param memory the limit for RocksDB's caches and buffers
+     * @param openFiles the maximum number of files to keep open; RocksDB enforces a small minimum
+     * @throws BookieException.Refused if the index cannot be opened for a reason other than damage
      */
     public static EntryIndex rocks(Path folder, DataSize memory, int openFiles) {
         return new EntryIndex(RocksRows.open(folder, memory, Math.min(openFiles, RocksRows.OPEN_FILES_MAX)));
     }
 
-    /** On the heap, for simulations. */
+    /** Creates an in-memory index, for simulations. */
     public static EntryIndex heap() {
         return new EntryIndex(new HeapRows());
     }
 
-    /** A run as its row tells it. */
+    /** The decoded row of a run. */
     private record Row(EntryRun run, long floor) {}
 
-    /** The run that counts for an entry; only its entries from {@code first} to {@code last} are known to count as well. */
+    /**
+     * The run that holds the current copy of an entry. Its entries from {@code first} to {@code last} are known to be
+     * current too, whereas the others may have newer copies.
+     */
     private record Winner(EntryRun run, long first, long last) {}
 
     private static @Nullable Winner newest(Rows.Cursor cursor, long ledgerId, long entryId) {
@@ -76,7 +85,8 @@ public final class EntryIndex implements AutoCloseable {
         }
         Row nearest = row(cursor);
         EntryRun best = null;
-        List<EntryRun> reaching = new ArrayList<>(); // beyond the entry
+        // The runs that extend beyond the entry.
+        List<EntryRun> reaching = new ArrayList<>();
         for (Row row = nearest; row.run().ids().first() >= nearest.floor(); row = row(cursor)) {
             EntryRun run = row.run();
             if (run.ids().last() > entryId) {
@@ -97,15 +107,16 @@ public final class EntryIndex implements AutoCloseable {
         long last = Long.MAX_VALUE;
         for (EntryRun run : reaching) {
             if (run.file() > best.file()) {
-                last = Math.min(last, run.ids().from(entryId) - 1);
+                last = Math.min(last, run.ids().ceiling(entryId) - 1);
             }
         }
         return new Winner(best, alone ? best.ids().first() : entryId, last);
     }
 
     /**
-     * The run that holds an entry, and the runs that follow it directly in the same file, up to about {@code bytesMax} of file and as long as they hold entries
-     * up to {@code lastWanted}; null if no file has the entry.
+     * Finds the file range to read for an entry, or returns null if no file has the entry. The range covers the entry's
+     * run and the runs that directly follow it in the same file, up to entry {@code lastWanted} or about
+     * {@code bytesMax} bytes.
      */
     public @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax) {
         try (Rows.Cursor cursor = runsOf(ledgerId)) {
@@ -125,7 +136,8 @@ public final class EntryIndex implements AutoCloseable {
                 EntryRun next = row(cursor).run();
                 if (next.ids().first()
                         > Math.min(lastEntry, Math.max(lastWanted, last.ids().last()))) {
-                    break; // nor can a later one overlap what is taken
+                    // This run and all later ones are neither wanted nor overlap the selected runs.
+                    break;
                 }
                 if (next.file() > file) {
                     lastEntry = Math.max(entryId, next.ids().first() - 1);
@@ -138,7 +150,8 @@ public final class EntryIndex implements AutoCloseable {
                     runs.add(next);
                     last = next;
                 } else if (next.ids().first() > last.ids().last()) {
-                    break; // the ledger goes on in another file
+                    // The ledger continues in another file.
+                    break;
                 }
             }
             return new ReadRange(
@@ -146,12 +159,12 @@ public final class EntryIndex implements AutoCloseable {
         }
     }
 
-    /** Ids of all entries of a ledger, ascending; empty if there is none. */
+    /** Returns the ids of all entries of a ledger in ascending order, or an empty array. */
     public long[] entries(long ledgerId) {
         return entries(ledgerId, 0, Long.MAX_VALUE);
     }
 
-    /** Those from {@code first}, 0 or more, to {@code last}. */
+    /** Returns the ids of a ledger's entries from {@code first} (not negative) to {@code last}, in ascending order. */
     public long[] entries(long ledgerId, long first, long last) {
         long[] ids = new long[64];
         int count = 0;
@@ -182,13 +195,16 @@ public final class EntryIndex implements AutoCloseable {
         return ascending ? ids : Arrays.stream(ids).sorted().distinct().toArray();
     }
 
-    /** All notes of a ledger joined, or null if there is none. */
+    /** Returns the merged state of a ledger, or null if the ledger is unknown or deleted. */
     public @Nullable LedgerNote ledger(long ledgerId) {
         LedgerRow row = ledgerRow(ledgerId);
         return row == null || row.isDeleted() ? null : row.note();
     }
 
-    /** Ids of up to {@code countMax} ledgers above {@code after} of which something is known that {@code wanted} accepts, ascending. */
+    /**
+     * Returns, in ascending order, up to {@code countMax} ledger ids above {@code after} whose state matches
+     * {@code wanted}.
+     */
     public long[] ledgers(long after, int countMax, Predicate<LedgerNote> wanted) {
         LongStream.Builder ids = LongStream.builder();
         int[] left = {countMax};
@@ -203,10 +219,11 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /**
-     * Shows what is known of ledgers above {@code after}, ascending, until {@code more} answers false.
+     * Passes the state of each ledger above {@code after} to {@code visitor}, in ascending order, until the visitor
+     * returns false. Deleted ledgers are skipped.
      *
-     * @param rowsMax most rows to look at: there may be millions, and others wait for the loop
-     * @return where to go on; −1 if there are no more
+     * @param rowsMax the maximum number of rows to visit, so that a scan of millions of rows does not hog the loop
+     * @return the last ledger id visited, from which to resume, or -1 if there are no more ledgers
      */
     public long view(long after, int rowsMax, Predicate<LedgerNote> more) {
         try (Rows.Cursor cursor = rowsOf(LEDGER)) {
@@ -224,8 +241,8 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /**
-     * The first and last file that may hold something of a ledger, or null if none does. A file that says of the ledger that it was deleted is not among them for
-     * that alone.
+     * Returns the numbers of the first and last file that may hold data of a ledger, or null if there is none. A file
+     * that only records the ledger's deletion does not extend this range.
      */
     public long @Nullable [] filesOf(long ledgerId) {
         LedgerRow row = ledgerRow(ledgerId);
@@ -237,12 +254,12 @@ public final class EntryIndex implements AutoCloseable {
         return value == null ? null : LedgerRow.decode(ledgerId, value);
     }
 
-    /** Numbers of the files that were published and not retired, ascending. */
+    /** Returns the numbers of the files that are published and not retired, in ascending order. */
     public long[] files() {
         return uses().stream().mapToLong(FileUse::file).toArray();
     }
 
-    /** Highest number of a published file whose contents are not completely known; 0 if there is none. */
+    /** Returns the highest number of a published file that could not be read completely, or 0 if there is none. */
     public long lastIncomplete() {
         return uses().stream()
                 .filter(use -> use.state() == FileUse.State.INCOMPLETE)
@@ -251,14 +268,14 @@ public final class EntryIndex implements AutoCloseable {
                 .orElse(0);
     }
 
-    /** What is left of each file that was published and not retired, ascending. */
+    /** Returns the usage of each file that is published and not retired, in ascending order. */
     public List<FileUse> uses() {
         return allUses().stream()
                 .filter(use -> use.state() != FileUse.State.RETIRED)
                 .toList();
     }
 
-    /** Numbers of the files that were retired and may still be there. */
+    /** Returns the numbers of the retired files, whose deletion may not have finished. */
     public long[] retired() {
         return allUses().stream()
                 .filter(use -> use.state() == FileUse.State.RETIRED)
@@ -276,7 +293,7 @@ public final class EntryIndex implements AutoCloseable {
         return uses;
     }
 
-    /** Adds what a ledger has in each file to {@code bytes}: so much less of the file is live once the ledger is deleted. */
+    /** Adds the bytes that a ledger occupies in each file to {@code bytes}, which is keyed by file number. */
     public void addUses(long ledgerId, Map<Long, Long> bytes) {
         try (Rows.Cursor cursor = runsOf(ledgerId)) {
             for (cursor.seek(runKey(ledgerId, 0, 0)); isRunOf(cursor, ledgerId); cursor.next()) {
@@ -286,7 +303,7 @@ public final class EntryIndex implements AutoCloseable {
         }
     }
 
-    /** Whether the rows are of an earlier version of Daybook, which knew less: they have to be made again. */
+    /** Returns whether the rows have the format of an earlier version, in which case the index must be rebuilt. */
     public boolean outdated() {
         try (Rows.Cursor cursor = rowsOf(FILE)) {
             cursor.seek(new byte[] {FILE});
@@ -294,11 +311,12 @@ public final class EntryIndex implements AutoCloseable {
         }
     }
 
-    /** Ids of those entries of {@code run} for which its file is the newest that has them: all others are of no use there. */
+    /** Returns the ids of the entries in {@code run} that are current, which means that no later file has a copy. */
     public long[] current(EntryRun run) {
         long[] ids = new long[run.ids().count()];
         if (rows.get(runKey(run.ledgerId(), run.ids().first(), run.file())) == null) {
-            return new long[0]; // as after a deletion
+            // The run was removed, for example because its ledger was deleted.
+            return new long[0];
         }
         int[] count = {0};
         try (Rows.Cursor cursor = runsOf(run.ledgerId())) {
@@ -317,7 +335,7 @@ public final class EntryIndex implements AutoCloseable {
         return Arrays.copyOf(ids, count[0]);
     }
 
-    /** Whether a ledger has an entry of which one of {@code files} has the newest copy. */
+    /** Returns whether the current copy of any entry of the ledger is in one of {@code files}. */
     public boolean needs(long ledgerId, Set<Long> files) {
         LedgerRow ledger = ledgerRow(ledgerId);
         if (ledger == null
@@ -335,7 +353,10 @@ public final class EntryIndex implements AutoCloseable {
         return false;
     }
 
-    /** Takes files out of which nothing counts any more; durable when this returns. Until {@link #dropped} they are known as {@link #retired}. */
+    /**
+     * Durably removes the runs of files that have no current entries left. The files are reported by {@link #retired}
+     * until {@link #dropped} is called.
+     */
     public void retire(List<FileContents> files) {
         Steps steps = new Steps();
         for (FileContents contents : files) {
@@ -350,9 +371,9 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /**
-     * A retired file is gone.
+     * Removes the row of a retired file after the file has been deleted.
      *
-     * @param forgotten deleted ledgers of which no file that is left has anything
+     * @param forgotten deleted ledgers that no remaining file has data of; their rows are removed too
      */
     public void dropped(long file, List<Long> forgotten) {
         Steps steps = new Steps();
@@ -361,7 +382,10 @@ public final class EntryIndex implements AutoCloseable {
         steps.write();
     }
 
-    /** Takes over the contents of a file whose number is larger than that of any before, in one step but for what deletions remove. */
+    /**
+     * Adds the contents of a file, whose number must be higher than that of any file published before. The update is
+     * atomic, except that the runs of deleted ledgers are removed first, in separate batches.
+     */
     public void publish(FileContents contents) {
         List<Rows.Change> changes = new ArrayList<>();
         Steps removals = new Steps();
@@ -369,7 +393,8 @@ public final class EntryIndex implements AutoCloseable {
         for (LedgerNote note : contents.notes()) {
             ledgers.merge(note.ledgerId(), note, LedgerNote::then);
         }
-        for (EntryRun run : contents.runs()) { // a damaged file may have lost the note, not the entries
+        for (EntryRun run : contents.runs()) {
+            // A damaged file may contain a ledger's entries but have lost its note.
             ledgers.merge(
                     run.ledgerId(),
                     LedgerNote.nothing(run.ledgerId()).withIds(run.ids().last(), -1),
@@ -406,7 +431,7 @@ public final class EntryIndex implements AutoCloseable {
         rows.write(changes);
     }
 
-    /** Lowers the floors of the runs that start inside {@code run}; returns its own floor. */
+    /** Lowers the floors of the existing runs that start inside {@code run}, and returns the floor of {@code run}. */
     private static long makeRoom(Rows.Cursor cursor, EntryRun run, List<Rows.Change> changes) {
         long ledgerId = run.ledgerId();
         long first = run.ids().first();
@@ -435,10 +460,11 @@ public final class EntryIndex implements AutoCloseable {
         return floor;
     }
 
-    /** Changes that need not be made together: whoever crashes in between does them again. */
+    /** Writes changes in batches of bounded size. They need not be atomic, because they are repeated after a crash. */
     private final class Steps {
         private final List<Rows.Change> changes = new ArrayList<>();
-        private final TreeMap<Long, Long> freed = new TreeMap<>(); // bytes, by file
+        // The bytes freed in each file, by file number.
+        private final TreeMap<Long, Long> freed = new TreeMap<>();
 
         void add(Rows.Change change) {
             changes.add(change);
@@ -474,12 +500,12 @@ public final class EntryIndex implements AutoCloseable {
         }
     }
 
-    /** Makes durable what was published. */
+    /** Makes all published files durable in the index. */
     public void sync() {
         rows.sync();
     }
 
-    /** Forgets everything. */
+    /** Removes all rows. */
     public void clear() {
         rows.clear();
     }
@@ -489,14 +515,15 @@ public final class EntryIndex implements AutoCloseable {
         rows.close();
     }
 
-    // ---- rows as bytes
+    // ---- row encoding
 
     private Rows.Cursor rowsOf(byte kind) {
         return rows.cursor(new byte[] {kind}, new byte[] {(byte) (kind + 1)});
     }
 
     private Rows.Cursor runsOf(long ledgerId) {
-        return rows.cursor(runKey(ledgerId, 0, 0), runKey(ledgerId, -1, -1)); // bytes are unsigned
+        // Keys are compared as unsigned bytes, so -1 is the highest value.
+        return rows.cursor(runKey(ledgerId, 0, 0), runKey(ledgerId, -1, -1));
     }
 
     private static byte[] fileKey(long number) {
@@ -524,7 +551,9 @@ public final class EntryIndex implements AutoCloseable {
         return key[0] == RUN && ByteBuffer.wrap(key).getLong(1) == ledgerId;
     }
 
-    /** {@code first−floor blockOffset blockLength position bytes ids}; ledger and file stand in the key. */
+    /**
+     * Encodes a run as {@code first-floor blockOffset blockLength position bytes ids}. Ledger and file are in the key.
+     */
     private static byte[] value(Row row) {
         EntryRun run = row.run();
         ByteBuf value = Unpooled.buffer(32);
@@ -550,7 +579,7 @@ public final class EntryIndex implements AutoCloseable {
             EntryRun run =
                     new EntryRun(key.getLong(1), ids, key.getLong(17), blockOffset, blockLength, position, bytes);
             if (ids.first() != key.getLong(9)) {
-                throw new MalformedLogException("it is stored under the key of another");
+                throw new MalformedLogException("its first entry id does not match its key");
             }
             return new Row(run, ids.first() - belowFirst);
         } catch (MalformedLogException failure) {

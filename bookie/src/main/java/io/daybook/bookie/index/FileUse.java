@@ -10,19 +10,19 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 
 /**
- * What is left of an entry-log file.
+ * The index's record of an entry log file, which compaction uses to choose files.
  *
- * @param bytes of the entries it was published with
- * @param live bytes of those whose ledgers were not deleted since
+ * @param bytes the total size of the file's entries when the file was published
+ * @param live the size of the entries whose ledgers have not been deleted since
  */
 public record FileUse(long file, State state, long bytes, long live) {
 
-    /** Whether the file counts; the numbers stand in the index. */
+    /** The state of a file. The ordinal is stored in the index. */
     public enum State {
-        /** Parts of it could not be read: nobody knows what else it held. */
+        /** Parts of the file could not be read, so it may have held entries that the index does not list. */
         INCOMPLETE,
         COMPLETE,
-        /** Nothing in it counts any more; it is about to be deleted. */
+        /** The file has no current entries left, and is about to be deleted. */
         RETIRED
     }
 
@@ -35,7 +35,10 @@ public record FileUse(long file, State state, long bytes, long live) {
         return new FileUse(file, state, bytes, Math.max(0, live - freed));
     }
 
-    /** {@code state(1)}, varints {@code bytes live}; the number stands in the key. */
+    /**
+     * Encodes the state as one byte, followed by {@code bytes} and {@code live} as varints. The file number is in the
+     * key.
+     */
     byte[] encode() {
         ByteBuf value = Unpooled.buffer(20);
         value.writeByte(state.ordinal());

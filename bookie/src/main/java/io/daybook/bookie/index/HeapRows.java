@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** Rows in memory: for the simulator, and as the plain truth in tests. Lost with the process, which start-up must survive anyway. */
+/**
+ * In-memory {@link Rows}, used by the simulator and as the reference implementation in tests. The rows are lost when
+ * the process exits, and startup then rebuilds the index.
+ */
 final class HeapRows implements Rows {
     private final ConcurrentSkipListMap<byte[], byte[]> rows = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
@@ -33,7 +36,7 @@ final class HeapRows implements Rows {
 
     @Override
     public void sync() {
-        // Nothing here survives the process.
+        // In-memory rows are never durable.
     }
 
     @Override
@@ -43,7 +46,7 @@ final class HeapRows implements Rows {
 
     @Override
     public void close() {
-        // The rows go with the last reference.
+        // There are no resources to release.
     }
 
     private final class HeapCursor implements Cursor {
@@ -86,7 +89,7 @@ final class HeapRows implements Rows {
 
         private Map.Entry<byte[], byte[]> row() {
             if (at == null) {
-                throw new IllegalStateException("the cursor stands on no row");
+                throw new IllegalStateException("the cursor is not positioned on a row");
             }
             return at;
         }

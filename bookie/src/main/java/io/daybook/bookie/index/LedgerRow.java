@@ -10,22 +10,23 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the index knows of a ledger beside its entries.
+ * The index's record of a ledger's state, and of the files that hold its data.
  *
- * @param note all notes joined; of a deleted ledger only that it was deleted
- * @param firstFile first file that may hold something of it
- * @param lastFile last such file
+ * @param note the result of merging all of the ledger's notes; for a deleted ledger, only the deletion flag
+ * @param firstFile the number of the first file that may hold data of the ledger
+ * @param lastFile the number of the last such file
  */
 record LedgerRow(LedgerNote note, long firstFile, long lastFile) {
 
-    /** {@code before} and what {@code file} says of the ledger; null if there is nothing to remember. */
+    /** Applies a note from {@code file} to the existing row. Returns null if no row needs to be kept. */
     static @Nullable LedgerRow join(@Nullable LedgerRow before, LedgerNote news, long file) {
         LedgerNote known = before == null || before.isDeleted() ? news : before.note.then(news);
         LedgerNote after = known.withoutForgotten();
         if (!after.isEmpty()) {
             return new LedgerRow(after, before == null ? file : before.firstFile, file);
         }
-        // Older files still have what was deleted: whoever reads them all again must hear of the deletion.
+        // Older files still hold the deleted data. The deletion must be remembered until they are gone, or else
+        // rebuilding the index would bring the ledger back.
         return before == null
                 ? null
                 : new LedgerRow(LedgerNote.forget(news.ledgerId()), before.firstFile, before.lastFile);
@@ -35,7 +36,7 @@ record LedgerRow(LedgerNote note, long firstFile, long lastFile) {
         return note.forgotten();
     }
 
-    /** The note, then varints {@code firstFile (lastFile − firstFile)}. */
+    /** Encodes the note, followed by {@code firstFile} and {@code lastFile - firstFile} as varints. */
     byte[] encode() {
         ByteBuf value = Unpooled.buffer(64);
         note.writeTo(value);

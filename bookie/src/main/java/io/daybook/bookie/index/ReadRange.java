@@ -4,11 +4,11 @@ import io.daybook.bookie.entrylog.EntryRun;
 import java.util.List;
 
 /**
- * Part of a file that one read fetches: consecutive blocks with entries of one ledger.
+ * The part of an entry log file that one read fetches: consecutive blocks with entries of one ledger.
  *
- * @param runs one or more, each in the block after that of the one before
- * @param firstEntry of entries with smaller ids another file may hold a newer copy; they must not be taken from here
- * @param lastEntry the same for entries with larger ids
+ * @param runs one or more runs, in consecutive blocks
+ * @param firstEntry the lowest entry id that may be served from this range; lower ones may have a newer copy elsewhere
+ * @param lastEntry the highest entry id that may be served from this range, for the same reason
  */
 public record ReadRange(List<EntryRun> runs, long firstEntry, long lastEntry) {
 
@@ -16,17 +16,17 @@ public record ReadRange(List<EntryRun> runs, long firstEntry, long lastEntry) {
         runs = List.copyOf(runs);
     }
 
-    /** Number of the file. */
+    /** Returns the number of the file. */
     public long file() {
         return runs.get(0).file();
     }
 
-    /** Offset of the first block. */
+    /** Returns the file offset of the first block. */
     public long offset() {
         return runs.get(0).blockOffset();
     }
 
-    /** Bytes of all blocks. */
+    /** Returns the total length of the blocks in bytes. */
     public int length() {
         return Math.toIntExact(runs.get(runs.size() - 1).blockEnd() - offset());
     }

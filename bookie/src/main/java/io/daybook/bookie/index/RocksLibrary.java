@@ -10,21 +10,25 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
- * RocksDB's native library. It comes from {@code java.library.path}, where the launcher has it; without it there, from RocksDB's jar by way of a file.
+ * Loads RocksDB's native library. The launcher provides the library on {@code java.library.path}. If it is not there,
+ * it is extracted from RocksDB's jar to a temporary file.
  *
- * <p>RocksDB itself would leave that file, 15 MB, when the process is killed. Here it is gone as soon as it is loaded: the system keeps what is mapped.
+ * <p>RocksDB's own loader would leave that 15 MB file behind when the process is killed. This class deletes the file
+ * right after loading it, which is safe because the operating system keeps the mapping.
  */
 final class RocksLibrary {
-    private static boolean loaded; // guarded by the class
+    // Guarded by the class lock.
+    private static boolean loaded;
 
     private RocksLibrary() {}
 
-    /** Returns when RocksDB can be used. */
+    /** Loads the library, unless it is already loaded. */
     static synchronized void load() {
         if (!loaded && !isOnPath()) {
             loadFromJar();
         }
-        RocksDB.loadLibrary(); // finds it loaded
+        // This only initializes RocksDB, because the native library is already loaded.
+        RocksDB.loadLibrary();
         loaded = true;
     }
 
@@ -39,9 +43,11 @@ final class RocksLibrary {
 
     private static void loadFromJar() {
         try {
+            // Use a new directory that no other user can write to.
             File folder =
-                    Files.createTempDirectory("daybook-rocksdb-").toFile(); // new, and nobody else may write to it
-            folder.deleteOnExit(); // in case the process is told to end meanwhile
+                    Files.createTempDirectory("daybook-rocksdb-").toFile();
+            // Clean up even if the JVM shuts down while the library is being loaded.
+            folder.deleteOnExit();
             try {
                 NativeLibraryLoader.getInstance().loadLibrary(folder.getPath());
             } finally {

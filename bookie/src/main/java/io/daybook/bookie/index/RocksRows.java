@@ -34,18 +34,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rows in RocksDB, without its log: after a crash the last batches may be gone, each as a whole, and are made again from the entry-log files.
+ * {@link Rows} stored in RocksDB. The write-ahead log is disabled, so a crash may lose the most recent batches, each as
+ * a whole. Startup restores them from the entry logs.
  *
- * <p>Rows that fail RocksDB's checks are reported as damaged for good: the folder is then marked, and the next start begins with an empty one. Any other failure, such
- * as a full disk, too many open files or a missing right, says nothing of the rows, which stay.
+ * <p>If RocksDB detects corruption, a marker file is created in the directory, and the next startup begins with an
+ * empty database. Other failures, such as a full disk, too many open files or missing permissions, do not indicate
+ * corruption and leave the database in place.
  */
 final class RocksRows implements Rows {
     private static final Logger log = LoggerFactory.getLogger(RocksRows.class);
 
-    /** Stands in the folder once its rows turned out damaged. */
+    /** The name of the marker file that is created when corruption is detected. */
     static final String DAMAGED_MARK = "DAYBOOK_DAMAGED";
 
-    /** More are of no use: the rows of a bookie are in few files. */
+    /** A higher limit has no benefit, because a bookie's index consists of few files. */
     static final int OPEN_FILES_MAX = 256;
 
     private static final int CLEAR_BATCH = 10_000;
@@ -56,7 +58,8 @@ final class RocksRows implements Rows {
     private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
     private final ReadOptions reads = new ReadOptions().setVerifyChecksums(true);
     private final RocksDB db;
-    private volatile boolean closed; // RocksDB itself would end the process
+    // Checked before each call, because using a closed RocksDB handle crashes the JVM.
+    private volatile boolean closed;
 
     private RocksRows(Path folder, LRUCache cache, Options options) throws RocksDBException {
         this.folder = folder;
@@ -65,11 +68,11 @@ final class RocksRows implements Rows {
         db = RocksDB.open(options, folder.toString());
     }
 
-    /** Opens the rows in {@code folder}; starts with none if they are damaged. {@code memory} bounds its cache and buffers. */
+    /** Opens the database, or an empty one if it is damaged. {@code memory} limits its cache and write buffers. */
     static RocksRows open(Path folder, DataSize memory, int openFiles) {
         RocksLibrary.load();
         if (Files.exists(folder.resolve(DAMAGED_MARK))) {
-            log.warn("the index in {} was damaged; it is made again from the entry logs", folder);
+            log.warn("the index in {} was marked as damaged; rebuilding it from the entry logs", folder);
             deleteAll(folder);
         }
         makeFolder(folder);
@@ -79,7 +82,7 @@ final class RocksRows implements Rows {
             if (!isDamage(failure)) {
                 throw unusable(folder, failure);
             }
-            log.error("the index in {} is damaged; it is made again from the entry logs", folder, failure);
+            log.error("the index in {} is damaged; rebuilding it from the entry logs", folder, failure);
             deleteAll(folder);
             makeFolder(folder);
         }
@@ -92,12 +95,12 @@ final class RocksRows implements Rows {
 
     private static BookieException.Refused unusable(Path folder, RocksDBException failure) {
         return new BookieException.Refused(
-                "the index in %s cannot be opened: %s; see to room, rights and open files there, then start again (if the disk has lost the index, delete that folder: it is made again from the entry logs)"
+                "the index in %s cannot be opened: %s; check free space, permissions and the limit on open files, then start again (if the disk has lost the index, delete that directory to have it rebuilt from the entry logs)"
                         .formatted(folder, failure.getMessage()),
                 failure);
     }
 
-    /** Whether the files are at fault, and not what they stand on. */
+    /** Returns whether the database files are corrupt, as opposed to a problem with the disk or the environment. */
     private static boolean isDamage(RocksDBException failure) {
         Status status = failure.getStatus();
         if (status == null) {
@@ -105,13 +108,14 @@ final class RocksRows implements Rows {
         }
         return switch (status.getCode()) {
             case Corruption, InvalidArgument, NotSupported -> true;
-            // RocksDB's "path not found", which its Java part does not name: a file that must be there is missing
+            // The Java binding has no constant for RocksDB's "path not found", which means that a required file is
+            // missing.
             case IOError -> status.getSubCode() == Status.SubCode.Undefined;
             default -> false;
         };
     }
 
-    /** Whether room is all that is missing. RocksDB then refuses every change until it has seen some. */
+    /** Returns whether the disk is full. RocksDB then rejects all writes until it detects free space. */
     private static boolean isFull(RocksDBException failure) {
         Status status = failure.getStatus();
         return status != null && status.getSubCode() == Status.SubCode.NoSpace;
@@ -125,12 +129,14 @@ final class RocksRows implements Rows {
                 .setCreateIfMissing(true)
                 .setParanoidChecks(true)
                 .setTableFormatConfig(table)
-                .setWriteBufferSize(Math.max(1 << 20, memory.bytes() / 4)) // two at a time
+                // Two write buffers can exist at a time, so together they use half of the memory.
+                .setWriteBufferSize(Math.max(1 << 20, memory.bytes() / 4))
                 .setMaxWriteBufferNumber(2)
                 .setCompressionType(CompressionType.NO_COMPRESSION)
                 .setMaxOpenFiles(openFiles)
                 .setMaxBackgroundJobs(2)
-                .setManifestPreallocationSize(64 << 10) // 4 MiB by default, which a nearly full disk may not have
+                // The default is 4 MiB, which a nearly full disk may not have.
+                .setManifestPreallocationSize(64 << 10)
                 .setKeepLogFileNum(2)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL);
         try {
@@ -221,7 +227,7 @@ final class RocksRows implements Rows {
             db.closeE();
         } catch (RocksDBException failure) {
             log.warn(
-                    "the index in {} did not close cleanly; the next start makes good what is missing",
+                    "the index in {} did not close cleanly; the next start restores any missing rows",
                     folder,
                     failure);
         } finally {
@@ -236,7 +242,7 @@ final class RocksRows implements Rows {
     private BookieException failed(RocksDBException failure) {
         if (!isDamage(failure)) {
             return new BookieException.Damaged(
-                    "the index in %s cannot be used: %s; see to room, rights and open files there"
+                    "the index in %s cannot be used: %s; check free space, permissions and the limit on open files"
                             .formatted(folder, failure.getMessage()),
                     isFull(failure) ? new DiskFullException(String.valueOf(failure.getMessage()), failure) : failure);
         }
@@ -246,7 +252,7 @@ final class RocksRows implements Rows {
             failure.addSuppressed(unmarked);
         }
         return new BookieException.Damaged(
-                "the index in %s is damaged: %s; restart the bookie to have it made again"
+                "the index in %s is damaged: %s; restart the bookie to rebuild it"
                         .formatted(folder, failure.getMessage()),
                 failure);
     }
@@ -256,7 +262,7 @@ final class RocksRows implements Rows {
             Directories.make(folder);
         } catch (IOException failure) {
             throw new BookieException.Refused(
-                    "the folder of the index, %s, cannot be made: %s".formatted(folder, failure.getMessage()), failure);
+                    "cannot create the index directory %s: %s".formatted(folder, failure.getMessage()), failure);
         }
     }
 
@@ -283,7 +289,8 @@ final class RocksRows implements Rows {
 
     private final class RocksCursor implements Cursor {
         private final RocksIterator iterator;
-        private final List<AbstractNativeReference> borrowed; // by the iterator, so closed after it
+        // Native objects that the iterator uses. They must be closed after it.
+        private final List<AbstractNativeReference> borrowed;
 
         RocksCursor(RocksIterator iterator, List<AbstractNativeReference> borrowed) {
             this.iterator = iterator;
@@ -310,7 +317,7 @@ final class RocksRows implements Rows {
             iterator.prev();
         }
 
-        /** An iterator that met damage says "no more rows": only its status tells the two apart (R27). */
+        /** An iterator also becomes invalid on corruption. Only its status distinguishes that from the end (R27). */
         @Override
         public boolean valid() {
             boolean valid = iterator.isValid();

@@ -3,26 +3,31 @@ package io.daybook.bookie.index;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Rows sorted by unsigned bytes of their keys. Safe from any loop that may block; one loop writes. Failures are BookieException.Damaged, for want of room with a DiskFullException as the cause. */
+/**
+ * The key-value store under the index. Keys are sorted as unsigned bytes.
+ *
+ * <p>Thread safety: may be read from any loop that may block, but only one loop may write. Methods throw
+ * {@code BookieException.Damaged} on failure, with a {@code DiskFullException} as the cause if the disk is full.
+ */
 interface Rows extends AutoCloseable {
 
     byte @Nullable [] get(byte[] key);
 
-    /** A walk over the rows; to be closed by the same loop. */
+    /** Opens a cursor over all rows. It must be closed on the loop that opened it. */
     Cursor cursor();
 
     /**
-     * As {@link #cursor()}, for a walk that needs only the rows from {@code from} to before {@code to}; it may not see others. RocksDB would otherwise pass over
-     * all removed rows beyond them, in search of the next one.
+     * Opens a cursor that need not see any rows outside {@code from} (inclusive) to {@code to} (exclusive). Without the
+     * bounds, RocksDB would scan all deleted rows beyond the range in search of the next live row.
      */
     default Cursor cursor(byte[] from, byte[] to) {
         return cursor();
     }
 
-    /** Makes all changes in one step; a change may name a key twice, then the later counts. */
+    /** Applies the changes atomically. If a key occurs twice, the later change wins. */
     void write(List<Change> changes);
 
-    /** What was written before survives a crash when this returns; without it a crash may lose the latest changes, each as a whole. */
+    /** Makes all earlier writes durable. Otherwise a crash may lose the most recent writes, each as a whole. */
     void sync();
 
     /** Removes all rows. */
@@ -31,16 +36,16 @@ interface Rows extends AutoCloseable {
     @Override
     void close();
 
-    /** One row to be put, or with a null value removed. */
+    /** Puts a row, or deletes it if {@code value} is null. */
     record Change(byte[] key, byte @Nullable [] value) {}
 
-    /** Stands on a row or nowhere. */
+    /** An iterator over the rows. It is positioned on a row only while {@link #valid} returns true. */
     interface Cursor extends AutoCloseable {
 
-        /** Goes to the first row at or after {@code key}. */
+        /** Moves to the first row at or after {@code key}. */
         void seek(byte[] key);
 
-        /** Goes to the last row at or before {@code key}. */
+        /** Moves to the last row at or before {@code key}. */
         void seekBack(byte[] key);
 
         void next();

@@ -15,9 +15,12 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/** The index of a bookie that does not run, opened without changing anything, so that a damaged one stays as it is. One thread. */
+/**
+ * The index of a stopped bookie, opened read-only for offline tools. Even a damaged index is left unchanged. Not
+ * thread-safe.
+ */
 public final class StoppedIndex implements AutoCloseable {
-    private static final int PAGE = 10_000; // ledgers
+    private static final int PAGE = 10_000;
 
     private final ReadRows rows;
     private final EntryIndex index;
@@ -27,21 +30,26 @@ public final class StoppedIndex implements AutoCloseable {
         this.index = new EntryIndex(rows);
     }
 
-    /** Blocks. Fails with {@link BookieException.Damaged} if it cannot be read. */
+    /**
+     * Opens the index. This method blocks.
+     *
+     * @throws BookieException.Damaged if the index cannot be read
+     */
     public static StoppedIndex open(Path folder) {
         if (Files.exists(folder.resolve(RocksRows.DAMAGED_MARK))) {
             throw new BookieException.Damaged(
-                    "the index in %s was found damaged; the next start makes it again".formatted(folder), null);
+                    "the index in %s is marked as damaged; the next start rebuilds it".formatted(folder), null);
         }
         RocksLibrary.load();
         Options options = new Options().setParanoidChecks(true);
-        options.setLogger(new NoLog(options)); // else it would write a log into the folder
+        // Otherwise RocksDB would write a log file into the directory.
+        options.setLogger(new NoLog(options));
         try {
             StoppedIndex opened = new StoppedIndex(new ReadRows(folder, options));
             if (opened.index.outdated()) {
                 opened.close();
                 throw new BookieException.Damaged(
-                        "the index in %s is of an earlier version; the next start makes it again".formatted(folder),
+                        "the index in %s is of an earlier version; the next start rebuilds it".formatted(folder),
                         null);
             }
             return opened;
@@ -51,12 +59,12 @@ public final class StoppedIndex implements AutoCloseable {
         }
     }
 
-    /** Answers as that of a running bookie; must not be written to. */
+    /** Returns the index, which supports queries only. */
     public EntryIndex index() {
         return index;
     }
 
-    /** Ids of the ledgers of which it knows anything, ascending. */
+    /** Returns the ids of all ledgers in the index, in ascending order. */
     public List<Long> ledgers() {
         List<Long> ledgers = new ArrayList<>();
         long last = -1;
@@ -75,7 +83,7 @@ public final class StoppedIndex implements AutoCloseable {
 
     private static BookieException.Damaged damaged(Path folder, RocksDBException failure) {
         return new BookieException.Damaged(
-                "the index in %s cannot be read: %s; a start makes it again if it is damaged"
+                "the index in %s cannot be read: %s; if it is damaged, the next start rebuilds it"
                         .formatted(folder, failure.getMessage()),
                 failure);
     }
@@ -117,7 +125,7 @@ public final class StoppedIndex implements AutoCloseable {
 
         @Override
         public void write(List<Change> changes) {
-            throw new UnsupportedOperationException("the index in " + folder + " is only read");
+            throw new UnsupportedOperationException("the index in " + folder + " is read-only");
         }
 
         @Override
@@ -165,7 +173,8 @@ public final class StoppedIndex implements AutoCloseable {
                 return true;
             }
             try {
-                iterator.status(); // an iterator that met damage says "no more rows" as well
+                // An iterator also becomes invalid on corruption, which this call reports.
+                iterator.status();
                 return false;
             } catch (RocksDBException failure) {
                 throw damaged(folder, failure);

@@ -1,9 +1,11 @@
 /**
- * Where each entry stands, and what is known of each ledger: derived from the entry-log files, and rebuilt from them when lost.
+ * The index, which stores the location of each entry and the state of each ledger. It is derived from the entry logs
+ * and can be rebuilt from them, so no acknowledgement depends on it.
  *
- * <p>{@link io.daybook.bookie.index.EntryIndex} stands over sorted rows. These are kept by RocksDB ({@link io.daybook.bookie.index.RocksRows}, the
- * only user of it) or on the heap (the simulator's twin); one contract test holds the two together. Look-ups may block, so they are made on
- * loops that may; one loop publishes. Never on the durability path: nothing is acknowledged because of what stands here. Format:
+ * <p>{@link io.daybook.bookie.index.EntryIndex} is built on a sorted key-value store, which is RocksDB in production
+ * ({@link io.daybook.bookie.index.RocksRows}) and a map in the simulator. One contract test covers both.
+ *
+ * <p>Lookups run on loops that may block, and one loop performs all updates. The format is described in
  * docs/formats/index.md.
  */
 @NullMarked

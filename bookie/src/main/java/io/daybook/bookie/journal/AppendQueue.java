@@ -6,13 +6,15 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for the journal: many loops put in, the journal's loop takes out, bounded in bytes.
+ * The queue of appends that wait for the journal, bounded in bytes. Any loop may add appends, and only the journal loop
+ * removes them.
  *
- * <p>Keeps in mind whether the journal is awake, so that only the first append of a burst has to wake it.
+ * <p>The queue also tracks whether the journal loop is awake, so that only the first append of a burst has to wake it.
  */
 final class AppendQueue {
-    private static final int CHUNK = 1024; // records
-    private static final long RESERVE = 1 << 20; // bytes beyond the bound for fences and keys (R31)
+    private static final int CHUNK = 1024;
+    // Fences and keys may exceed the limit by this many bytes (R31).
+    private static final long RESERVE = 1 << 20;
 
     private final MpscUnboundedArrayQueue<PendingAppend> waiting = new MpscUnboundedArrayQueue<>(CHUNK);
     private final AtomicLong bytes = new AtomicLong();
@@ -24,12 +26,13 @@ final class AppendQueue {
         this.bytesMax = bytesMax;
     }
 
-    /** Any loop. False, with nothing done, if there is no room. */
+    /** Adds an append, or returns false if the queue is full. May be called from any loop. */
     boolean offer(PendingAppend append) {
         int charge = append.charge();
         long limit = append.mayUseReserve() ? bytesMax + RESERVE : bytesMax;
         long with = bytes.addAndGet(charge);
-        if (with > limit && with > charge) { // what comes alone is taken, or it would be refused for ever
+        if (with > limit && with > charge) {
+            // An empty queue accepts an append of any size. Otherwise an oversized append could never succeed.
             bytes.addAndGet(-charge);
             refused.incrementAndGet();
             return false;
@@ -38,39 +41,39 @@ final class AppendQueue {
         return true;
     }
 
-    /** Any loop. True if the journal sleeps, and the caller is the one to wake it. */
+    /** Returns true if the journal is asleep and the caller must wake it. May be called from any loop. */
     boolean mustWake() {
         return !awake.get() && awake.compareAndSet(false, true);
     }
 
-    /** The next one, left in place. */
+    /** Returns the next append without removing it, or null if the queue is empty. */
     @Nullable
     PendingAppend peek() {
         return waiting.peek();
     }
 
-    /** Takes out what {@link #peek} showed; its bytes count until {@link #left}. */
+    /** Removes the next append. Its bytes count towards the limit until {@link #releaseBytes} is called. */
     void remove() {
         waiting.poll();
     }
 
-    /** {@code charge} bytes no longer wait. */
+    /** Subtracts the bytes of removed appends from the size of the queue. */
     void left(long charge) {
         bytes.addAndGet(-charge);
     }
 
-    /** The journal found nothing and goes to sleep. False if something came meanwhile, and it must look again. */
+    /** Marks the journal as asleep. Returns false if an append arrived meanwhile, so that it must poll again. */
     boolean sleep() {
         awake.set(false);
         return waiting.isEmpty() || !mustWake();
     }
 
-    /** Bytes waiting. Any thread, as {@link #refused}. */
+    /** Returns the number of queued bytes. May be called from any thread. */
     long bytes() {
         return bytes.get();
     }
 
-    /** Appends that found no room, ever. */
+    /** Returns the total number of appends rejected because the queue was full. May be called from any thread. */
     long refused() {
         return refused.get();
     }

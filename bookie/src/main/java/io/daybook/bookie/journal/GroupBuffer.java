@@ -17,20 +17,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of one group, built in memory that direct writes accept. The journal's loop only; one group at a time, and none while a write
- * of the one before is under way.
+ * Builds the bytes of one journal group (the records that share a write and a sync) in memory that is aligned for
+ * direct I/O.
+ *
+ * <p>Used only on the journal loop. The next group must not be built until the write of the previous one has completed.
  */
 final class GroupBuffer {
     private static final byte[] PADDING = new byte[BLOCK];
 
     private final CRC32C crc = new CRC32C();
 
-    private ByteBuffer bytes; // grown when one record needs it
-    private ByteBuf view; // the same memory
+    // Replaced by a larger buffer when a single record does not fit.
+    private ByteBuffer bytes;
+    // A Netty view of the same memory.
+    private ByteBuf view;
     private int end = GROUP_HEADER;
     private int records;
 
-    /** With room for {@code size} bytes of group, and for any single record. */
+    /** Creates a buffer for groups of {@code size} bytes. */
     GroupBuffer(int size) {
         bytes = AlignedMemory.allocate(JournalFormat.padded(size));
         view = Unpooled.wrappedBuffer(bytes);
@@ -40,12 +44,14 @@ final class GroupBuffer {
         return records;
     }
 
-    /** Bytes the group would have, padding included, with so many more records of {@code payload} bytes in all. */
+    /**
+     * Returns the padded length that the group would have with {@code more} records of {@code payload} bytes in total.
+     */
     int lengthWith(int more, int payload) {
         return JournalFormat.padded(end + more * RECORD_HEADER + payload);
     }
 
-    /** Copies the records of an append in; its payload is released by whoever tells of it. */
+    /** Copies the records of an append into the group. The payload is released later, when the caller is notified. */
     void add(PendingAppend append, int sequence, int mask) {
         makeRoom(lengthWith(append.records, append.payloadLength()));
         ByteBuf payload = append.payload();
@@ -82,7 +88,10 @@ final class GroupBuffer {
         records++;
     }
 
-    /** Ends the group; returns all of its bytes, to be written at the position it names, and is ready to build the next one. */
+    /**
+     * Finishes the group and resets this buffer. Returns the group's bytes, which must be written at position
+     * {@code at}.
+     */
     ByteBuf seal(JournalPosition at, int firstSequence, JournalPosition synced, int mask) {
         int length = JournalFormat.padded(end);
         var header = new GroupHeader(at.file(), at.offset(), firstSequence, records, end - GROUP_HEADER, synced);

@@ -18,23 +18,25 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes records durable in arrival order: one loop, one write and one sync per group, then the group is acknowledged.
+ * A bookie's write-ahead log. It makes records durable in arrival order, with one write and one sync per group (group
+ * commit), and then acknowledges the group.
  *
- * <p>A group is whatever is queued when the one before is on the disk; there is no waiting time at any load. The next file is made ready on a
- * second loop while the current one is written; after a start only when files were released, which it can be made of, a quarter of the first is used,
- * or an entry does not fit into it.
+ * <p>A group consists of whatever was queued while the previous group was being synced. The journal never waits for a
+ * group to fill. A second loop prepares the next file while the current one is written. After a restart, that
+ * preparation is deferred until a released file can be recycled, a quarter of the first file is used, or an entry does
+ * not fit.
  *
- * <p><b>Threads.</b> {@link #append}, {@link #takesEntries}, {@link #barrier}, {@link #writtenPosition}, {@link #release} and {@link #close} are safe from any
- * loop. All else belongs to the journal's loop.
+ * <p><b>Threads.</b> The public methods may be called from any loop. All other state belongs to the journal loop.
  *
- * <p><b>Buffers.</b> {@link #append} takes {@code payload} over and releases it, whatever the outcome.
+ * <p><b>Buffers.</b> {@link #append} takes ownership of {@code payload} and always releases it.
  *
- * <p><b>Failure.</b> The first failed write or sync is final, since nobody can tell what reached the disk (R32): what is pending and all that
- * comes later is refused with {@link BookieException.Stopped}, and the listener lets the bookie exit, unless it has other journals. A full disk is no failure: entries
- * are refused with {@link BookieException.Overloaded} until there is room, fences and keys have a reserve (R31).
+ * <p><b>Failure.</b> A failed write or sync is permanent, because the state of the disk is then unknown (R32). All
+ * pending and later appends fail with {@link BookieException.Stopped}, and the listener stops the bookie unless it has
+ * other journals. A full disk is not permanent: entries are rejected with {@link BookieException.Overloaded} until
+ * space is free, while fences and keys use reserved space (R31).
  */
 public final class Journal implements DurableLog {
-    // In ns, after the last group of a burst (R36 wants it within 100 ms)
+    // The idle time after which an idle marker is written. It must be written within 100 ms of the last group (R36).
     private static final long MARKER_DELAY = 50_000_000;
 
     private final JournalConfig config;
@@ -45,22 +47,33 @@ public final class Journal implements DurableLog {
     private final GroupBuffer buffer;
     private final JournalMetrics metrics;
 
-    private volatile BookieException.@Nullable Stopped failure; // set once, by the journal's loop
+    // Set once, by the journal loop.
+    private volatile BookieException.@Nullable Stopped failure;
     private volatile JournalPosition written;
 
-    private JournalFile file; // the journal's loop only, as is all below
-    private int mask; // of that file
-    private JournalPosition synced; // end of the last group that is durable
+    // The current file. This field and all below are used only on the journal loop.
+    private JournalFile file;
+    // The checksum mask of the current file.
+    private int mask;
+    // The end of the last durable group.
+    private JournalPosition synced;
     private @Nullable JournalFile next;
     private boolean preparing;
-    private long rolled; // when the file became the current one
-    private long lasted; // the one before was it for so long, ns; 0 if there was none
-    private boolean full; // the disk has no room for a next file
-    private Loop.@Nullable Timer retry; // the latest look for room that was planned
-    private boolean busy; // a group is on its way
-    private boolean markerDue; // the last group is not known to be synced by anything on the disk
+    // When the current file was started.
+    private long rolled;
+    // How long the previous file was in use, or 0 if there was none.
+    private long lasted;
+    // Whether the disk is too full for the next file.
+    private boolean full;
+    // The pending retry of the next file's preparation on a full disk.
+    private Loop.@Nullable Timer retry;
+    // Whether a group is being written or synced.
+    private boolean busy;
+    // Whether the last group still needs a later group or marker that records its sync.
+    private boolean markerDue;
     private boolean markerScheduled;
-    private long lastGroup; // when it was durable
+    // When the last group became durable.
+    private long lastGroup;
     private @Nullable Promise<Void> closing;
 
     private Journal(
@@ -84,19 +97,20 @@ public final class Journal implements DurableLog {
         this.written = first.position();
     }
 
-    /** Hears, once and on the journal's loop, that nothing is acknowledged any more (R32). */
+    /** Notified once, on the journal loop, when the journal has failed permanently (R32). */
     public interface Listener {
         void onStopped(BookieException.Stopped failure);
     }
 
     /**
-     * Opens a journal whose replay found {@code replayed}; records go to a new file (R33). Whoever opens a journal after an unclean stop flushes
-     * what replay handed over and releases {@link #writtenPosition} before the bookie registers.
+     * Opens a journal after replay. New records go to a file that has no groups yet (R33). After an unclean shutdown,
+     * the caller must flush the replayed records and release {@link #writtenPosition} before the bookie registers.
      *
-     * @param loop the journal's own, which may block
-     * @param files another loop that may block: makes files ready, moves the mark
-     * @param metrics gets the journal's meters
-     * @return completes on {@code loop}; fails with {@link BookieException.Refused}
+     * @param loop the journal loop, which may block
+     * @param files a second loop that may block, which prepares files and writes the mark
+     * @param replayed the result of replaying this journal
+     * @param metrics the registry for the journal's metrics
+     * @return a promise that completes on {@code loop}, or fails with {@link BookieException.Refused}
      */
     public static Promise<Journal> open(
             JournalConfig config,
@@ -119,22 +133,12 @@ public final class Journal implements DurableLog {
         return promise;
     }
 
-    /** As above, with meters that nobody reads. */
-    public static Promise<Journal> open(
-            JournalConfig config,
-            Disk disk,
-            Entropy entropy,
-            Loop loop,
-            Loop files,
-            Replayed replayed,
-            Listener listener) {
-        return open(config, disk, entropy, loop, files, replayed, listener, new Metrics());
-    }
+    
 
     private static @Nullable Void refuse(Promise<Journal> promise, JournalConfig config, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         promise.completeExceptionally(new BookieException.Refused(
-                "the journal in %s cannot be opened: %s; see to that disk, then start again"
+                "the journal in %s cannot be opened: %s; check that disk, then start again"
                         .formatted(config.directory(), cause instanceof IOException io ? FileReason.of(io) : cause),
                 cause));
         return null;
@@ -143,12 +147,13 @@ public final class Journal implements DurableLog {
     private Journal started(boolean isNew) {
         rolled = loop.clock().nanos();
         if (isNew) {
-            prepareNext(); // no file will be released for long
+            // A new journal has no file to recycle for a long time, so there is no reason to wait.
+            prepareNext();
         }
         return this;
     }
 
-    // ---- any loop
+    // ---- methods that any loop may call
 
     @Override
     public void append(
@@ -182,7 +187,7 @@ public final class Journal implements DurableLog {
             String size = append.payloadLength() + " bytes";
             append.releasePayload();
             append.completion.done(new BookieException.Overloaded(
-                    "journal %s refused %s of ledger %s entry %s: %s bytes of at most %s are queued already; retry later"
+                    "journal %s rejected %s of ledger %s entry %s: %s bytes are already queued, and the limit is %s; retry later"
                             .formatted(
                                     config.directory(),
                                     size,
@@ -198,18 +203,19 @@ public final class Journal implements DurableLog {
     }
 
     /**
-     * A position below which every record was appended before this call, for {@link #release}; what is queued or under way lies above it.
+     * Returns the end of the durable records, for use with {@link #release}. All records below this position were
+     * appended before this call. Queued and in-flight records will be above it.
      */
     public JournalPosition writtenPosition() {
         return written;
     }
 
     /**
-     * Says that everything below {@code position} is durable elsewhere, so that replay may begin there and files below may be recycled (R37). A
-     * position below an earlier one changes nothing.
+     * Declares that all records below {@code position} are durable elsewhere. Replay can then start there, and earlier
+     * files can be recycled (R37). A position below one that was already released has no effect.
      *
-     * @param position from {@link #writtenPosition}
-     * @return completes on {@code caller} when the mark is durable
+     * @param position a result of {@link #writtenPosition}
+     * @return a promise that completes on {@code caller} when the new mark is durable
      */
     public Promise<Void> release(JournalPosition position, Loop caller) {
         JournalPosition known = written;
@@ -223,18 +229,21 @@ public final class Journal implements DurableLog {
             if (failed != null) {
                 loop.execute(() -> stop("the mark could not be moved to " + position, failed));
             } else {
-                loop.execute(this::prepareNext); // there may be room now
+                // The release may have freed disk space or a file to recycle.
+                loop.execute(this::prepareNext);
             }
         });
         return promise;
     }
 
-    /** Whether a disk of the bookie is nearly full: then the journal keeps no files that it does not need yet. Safe from any loop. */
+    /** Sets whether any disk of the bookie is nearly full. If so, the journal keeps no spare files. */
     public void roomIsShort(boolean on) {
         directory.roomIsShort(on);
     }
 
-    /** Takes nothing more, makes durable what was queued, and closes. Completes on {@code caller}. */
+    /**
+     * Makes the queued records durable and closes the journal, which then rejects appends. Completes on {@code caller}.
+     */
     public Promise<Void> close(Loop caller) {
         Promise<Void> promise = caller.promise();
         loop.execute(() -> {
@@ -249,9 +258,9 @@ public final class Journal implements DurableLog {
         return promise;
     }
 
-    // ---- the journal's loop
+    // ---- the journal loop
 
-    /** Starts the next group, unless one is on its way. */
+    /** Starts to commit the next group, unless a commit is in flight. */
     private void pass() {
         while (!busy) {
             if (failure != null) {
@@ -265,12 +274,15 @@ public final class Journal implements DurableLog {
             boolean waits = take(group);
             if (buffer.records() > 0) {
                 commit(group);
-                return; // its end starts a pass, after other tasks of the loop had their turn
+                // The end of the commit schedules this method again, after the loop's other tasks.
+                return;
             } else if (!group.isEmpty()) {
-                group.tell(null); // barriers only, and nothing before them is under way
+                // The group has only barriers, and all earlier records are durable.
+                group.tell(null);
             } else if (waits) {
                 prepareNext();
-                return; // for the next file; its coming starts a pass
+                // This method is scheduled again when the next file is ready.
+                return;
             } else if (closing != null) {
                 finishClosing(closing);
                 return;
@@ -281,9 +293,9 @@ public final class Journal implements DurableLog {
     }
 
     /**
-     * Moves what is queued into the buffer, as much as one group and the file may hold.
+     * Moves queued appends into the buffer, up to the size limit of a group or the end of the file.
      *
-     * @return true if something has to wait for the next file
+     * @return true if an append has to wait for the next file
      */
     private boolean take(JournalGroup group) {
         var refused = new JournalGroup();
@@ -324,10 +336,11 @@ public final class Journal implements DurableLog {
         queue.left(charge);
         if (!refused.isEmpty()) {
             if (!full) {
-                prepareNext(); // which may be larger: after a start on a nearly full disk the first is small
+                // The next file may be large enough: after a start on a nearly full disk, the first file is small.
+                prepareNext();
             }
             refused.tell(new BookieException.Overloaded(
-                    "journal %s has no room: file %s is full and there is no further one; make room on that disk"
+                    "journal %s is out of space: file %s is full and no further file is available; free up space on that disk"
                             .formatted(config.directory(), file.number())));
         }
         return waits;
@@ -337,7 +350,7 @@ public final class Journal implements DurableLog {
         return next != null || append.mayUseReserve() ? file.room() : file.room() - file.reserve();
     }
 
-    /** Writes what is in the buffer, then syncs: nothing is told earlier, since only the sync decides. */
+    /** Writes and syncs the buffered group. Callers are acknowledged only after the sync. */
     private void commit(JournalGroup group) {
         busy = true;
         int records = buffer.records();
@@ -368,14 +381,15 @@ public final class Journal implements DurableLog {
         metrics.sync.record(syncNanos);
         metrics.bytes.add(size);
         metrics.records.add(records);
-        metrics.slow.took(syncNanos, lastGroup, () -> "one of %d bytes at %s".formatted(size, at));
+        metrics.slow.took(syncNanos, lastGroup, () -> "a sync of %d bytes at %s".formatted(size, at));
     }
 
-    /** The group is durable since {@link #lastGroup}. */
+    /** Acknowledges a group that has just become durable. */
     private void finish(JournalGroup group, boolean marker) {
         busy = false;
         if (failure != null) {
-            group.tell(failure); // something else stopped the journal meanwhile
+            // Another failure stopped the journal while this group was in flight.
+            group.tell(failure);
         } else {
             synced = file.position();
             written = synced;
@@ -397,11 +411,11 @@ public final class Journal implements DurableLog {
         busy = false;
         stop(what, cause);
         BookieException.Stopped stopped = failure;
-        Check.state(stopped != null, "a journal that has lost a group is not stopped");
+        Check.state(stopped != null, "the journal was not stopped after a failed commit");
         group.tell(stopped);
     }
 
-    /** Refuses everything from now on (R32). */
+    /** Stops the journal permanently, so that all pending and later appends fail (R32). */
     private void stop(String what, Throwable cause) {
         if (failure != null) {
             return;
@@ -430,9 +444,12 @@ public final class Journal implements DurableLog {
         } while (!queue.sleep());
     }
 
-    // ---- the marker of an idle journal
+    // ---- idle markers
 
-    /** Sees to it that a group without a successor is followed by a marker which says that it was synced (R36). */
+    /**
+     * Schedules an idle marker: an empty group which records that the last group was synced. Replay needs it to
+     * distinguish corruption of that group from a torn write (R36).
+     */
     private void scheduleMarker(long delay) {
         if (markerDue && !markerScheduled) {
             markerScheduled = true;
@@ -473,15 +490,17 @@ public final class Journal implements DurableLog {
                 next = ready;
                 full = false;
             } else if (ready != null) {
-                ready.close(); // the journal has ended meanwhile
+                // The journal was stopped in the meantime.
+                ready.close();
             } else if (failed instanceof NoRoomException noRoom) {
                 full = true;
                 if (retry != null) {
-                    retry.cancel(); // a release has asked meanwhile
+                    // A release triggered this attempt before the timer fired.
+                    retry.cancel();
                 }
                 retry = loop.schedule(noRoom.retryNanos, this::prepareNext);
             } else if (failed != null && !(failed instanceof CancellationException)) {
-                stop("the next file could not be made ready", failed);
+                stop("the next file could not be prepared", failed);
             }
             loop.execute(this::pass);
         });
@@ -489,7 +508,7 @@ public final class Journal implements DurableLog {
 
     private void roll(JournalFile to) {
         file.close().exceptionally(failed -> {
-            stop("file " + to.number() + " follows one that could not be closed", failed);
+            stop("the file before file " + to.number() + " could not be closed", failed);
             return null;
         });
         long now = loop.clock().nanos();
@@ -507,7 +526,8 @@ public final class Journal implements DurableLog {
             return;
         }
         if (preparing) {
-            directory.stopPreparing(); // whose end starts a pass
+            // This method runs again when the preparation has ended.
+            directory.stopPreparing();
             return;
         }
         if (failure == null) {

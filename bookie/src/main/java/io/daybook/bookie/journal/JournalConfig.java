@@ -9,14 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How journals group, sync and roll: section {@code bookie.journal} of the configuration file.
+ * The journal settings of a bookie, from the section {@code bookie.journal} of the configuration file.
  *
- * @param directory where the files are; a device of its own if there is one
- * @param fileSizeMax size that files grow to; the first ones are smaller, so that a small bookie stays small
- * @param groupSizeMax most bytes written with one sync; a larger record is a group of its own
- * @param queueSizeMax most bytes waiting; what comes beyond is refused
- * @param direct whether to write around the page cache where the file system allows it
- * @param moreDirectories of further journals, which are alike
+ * @param directory the directory of the first journal, preferably on a dedicated device
+ * @param fileSizeMax the maximum size of a journal file; the first files are smaller, so that a lightly used bookie
+ *     needs little space
+ * @param groupSizeMax the maximum number of bytes written with one sync; a larger record is written alone
+ * @param queueSizeMax the maximum number of bytes waiting to be written; further appends are rejected
+ * @param direct whether to bypass the page cache where the file system allows it
+ * @param moreDirectories the directories of additional journals, which have the same settings
  */
 public record JournalConfig(
         Path directory,
@@ -26,7 +27,7 @@ public record JournalConfig(
         boolean direct,
         List<Path> moreDirectories) {
 
-    /** Largest entry that fits into a record. */
+    /** The maximum size of an entry in the journal. */
     public static final DataSize RECORD_SIZE_MAX = DataSize.bytes(JournalFormat.PAYLOAD_MAX);
 
     public JournalConfig {
@@ -57,7 +58,7 @@ public record JournalConfig(
         this(directory, fileSizeMax, groupSizeMax, queueSizeMax, direct, List.of());
     }
 
-    /** The same in these directories, at least one. */
+    /** Returns a copy with the given journal directories, of which there must be at least one. */
     public JournalConfig with(List<Path> directories) {
         return new JournalConfig(
                 directories.get(0),
@@ -68,35 +69,40 @@ public record JournalConfig(
                 directories.subList(1, directories.size()));
     }
 
-    /** The same with files of another size. */
+    /** Returns a copy with the given maximum file size. */
     public JournalConfig withFileSizeMax(DataSize other) {
         return new JournalConfig(directory, other, groupSizeMax, queueSizeMax, direct, moreDirectories);
     }
 
-    /** The same with a queue of another size. */
+    /** Returns a copy with the given maximum queue size. */
     public JournalConfig withQueueSizeMax(DataSize other) {
         return new JournalConfig(directory, fileSizeMax, groupSizeMax, other, direct, moreDirectories);
     }
 
-    /** Where the journals are. */
+    /** Returns the directories of all journals. */
     public List<Path> directories() {
         List<Path> all = new ArrayList<>(List.of(directory));
         all.addAll(moreDirectories);
         return all;
     }
 
-    /** The configuration of each journal by itself. */
+    /** Returns a separate single-journal configuration for each directory. */
     public List<JournalConfig> each() {
         return directories().stream().map(path -> with(List.of(path))).toList();
     }
 
-    /** The defaults, with the journal in {@code directory}. */
+    /** Returns the default configuration, with one journal in {@code directory}. */
     public static JournalConfig in(Path directory) {
         return new JournalConfig(
                 directory, DataSize.mebibytes(512), DataSize.kibibytes(512), DataSize.mebibytes(64), true, List.of());
     }
 
-    /** Reads the section; {@code byDefault} is the directory if none is given. */
+    /**
+     * Reads the configuration from {@code section}, to which invalid values are reported.
+     *
+     * @param section the section {@code bookie.journal}
+     * @param defaultDirectory the journal directory to use if the section names none
+     */
     public static JournalConfig from(ConfigSection section, Path byDefault) {
         JournalConfig defaults = in(byDefault);
         DataSize group = section.size(

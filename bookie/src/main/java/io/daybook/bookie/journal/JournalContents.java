@@ -11,17 +11,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is in a journal's directory.
+ * A listing of a journal directory.
  *
- * @param files numbers of the journal files, ascending
- * @param hasMark whether there is a mark file
- * @param mark what it says; null if there is none or it is damaged
- * @param unfinished names of files that were being made
+ * @param files the numbers of the journal files, in ascending order
+ * @param hasMark whether the mark file exists
+ * @param mark the mark, at which replay starts, or null if the mark file is missing or damaged
+ * @param unfinished the names of temporary files left by a crash
  */
 record JournalContents(
         TreeSet<Long> files, boolean hasMark, @Nullable Mark mark, List<String> unfinished) {
 
-    /** Completes on {@code loop}. */
+    /** Lists the directory and reads the mark. Completes on {@code loop}. */
     static CompletableFuture<JournalContents> look(Disk disk, Path directory, Loop loop) {
         return disk.list(directory, loop).thenCompose(names -> {
             var files = new TreeSet<Long>();
@@ -43,14 +43,15 @@ record JournalContents(
         });
     }
 
-    /** True where no journal has been yet. */
+    /** Returns whether the directory has never held a journal. */
     boolean isNew() {
         return files.isEmpty() && !hasMark;
     }
 
-    /** Highest number that was ever given to a file here, as far as can be seen; 0 if none. */
+    /** Returns the highest file number that is known to have been used, or 0 if there is none. */
     long highest() {
-        long named = mark == null ? 0 : mark.lastFile(); // a new journal's mark names file 1, which may not exist yet
+        // Use lastFile, not the mark's position: a new journal's position names file 1, which may not exist yet.
+        long named = mark == null ? 0 : mark.lastFile();
         return files.isEmpty() ? named : Math.max(named, files.last());
     }
 }

@@ -30,33 +30,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of one journal: makes the next one ready before it is needed, moves the mark, and recycles what lies below it.
+ * Manages the files of one journal. It prepares the next file ahead of time, advances the mark (the position at which
+ * replay starts), and recycles the files below the mark.
  *
- * <p>A file is written full of zeros once; after its release it becomes a later file: new header, sync, new name, sync of the directory. So
- * writing to a journal file never changes what the file system knows of it, and a file with the number of a journal file always has
- * a durable header. A file that was made ready and got no group is used first after a start, so that a start takes no room.
+ * <p>A new file is filled with zeros once. A released file becomes a <em>spare</em>, and is recycled by writing and
+ * syncing a new header, renaming the file, and syncing the directory. As a result, journal writes never change file
+ * system metadata, and every numbered file has a durable header. After a restart, a prepared file without groups is
+ * used first, so that starting needs no disk space.
  *
- * <p>Files that nobody needs yet must not be what fills the disk: each takes at most a quarter of the room, and while room is short none is kept for later use.
+ * <p>To keep preallocation from filling the disk, each file takes at most a quarter of the free space, and no spares
+ * are kept while space is low.
  *
- * <p><b>Threads.</b> All of it belongs to the loop for files, except {@link #prepare}, {@link #speedUp}, {@link #stopPreparing}, {@link #release} and {@link
- * #roomIsShort}, which any loop may call.
+ * <p>Thread safety: all state belongs to the loop passed to {@link #open}. {@link #prepare}, {@link #speedUp},
+ * {@link #stopPreparing}, {@link #release} and {@link #setLowOnSpace} may be called from any loop.
  */
 final class JournalDirectory {
     private static final Logger log = LoggerFactory.getLogger(JournalDirectory.class);
 
-    /** Size of the first file; each later one is twice as large, up to the configured size. */
+    /** The size of the first file. The size doubles with each file in use, up to the configured maximum. */
     static final long FIRST_FILE = 64 << 20;
 
-    /** Least size of the file that a start on a nearly full disk makes. */
+    /** The minimum size of the file that is created when the bookie starts on a nearly full disk. */
     private static final long SMALLEST_FILE = 1 << 20;
 
-    /** Least size of a further file, unless less is configured: what it reserves for fences must last while the disk is full. */
+    /**
+     * The minimum size of later files, unless a smaller size is configured. The part of a file that is reserved for
+     * fences has to last while the disk is full.
+     */
     private static final long SMALLEST_FURTHER = 16 << 20;
 
-    private static final long ROOM_RETRY = 1_000_000_000; // ns between looks for room on a full disk
+    // The interval between checks for free space on a full disk.
+    private static final long ROOM_RETRY = 1_000_000_000;
     private static final long FILL_RETRY_MAX = 64 * ROOM_RETRY;
 
-    private static final int SPARES_MAX = 16; // files; what is beyond is deleted
+    // Released files beyond this number are deleted.
+    private static final int SPARES_MAX = 16;
 
     private final JournalConfig config;
     private final Disk disk;
@@ -64,19 +72,28 @@ final class JournalDirectory {
     private final MarkFile mark;
     private final int salt;
 
-    private final TreeSet<Long> inUse = new TreeSet<>(); // at or above the mark; the loop's, as is all below
-    private final TreeSet<Long> damaged; // kept for salvage
+    // The numbers of the files at or above the mark.
+    private final TreeSet<Long> inUse = new TreeSet<>();
+    // Damaged files, which are kept for salvage instead of being recycled.
+    private final TreeSet<Long> damaged;
     private final ArrayDeque<Long> spares = new ArrayDeque<>();
-    private final ArrayDeque<Ready> unused = new ArrayDeque<>(); // in use by number, yet without a group
-    private boolean begun; // a file was given out since the start
-    private boolean roomIsShort; // then no file is spare
-    private CompletableFuture<Void> releases; // the latest: one at a time
-    private long highest; // number of the latest file made
-    // After a file found less room than there seemed to be: most that the next one may have, and ns until it is tried
+    // Files that were prepared before the restart and contain no group yet.
+    private final ArrayDeque<Ready> unused = new ArrayDeque<>();
+    // Whether a file has been requested since startup.
+    private boolean begun;
+    // While this is set, no spares are kept.
+    private boolean lowOnSpace;
+    // The most recent release. Releases run one at a time.
+    private CompletableFuture<Void> releases;
+    // The number of the most recently prepared file.
+    private long highest;
+    // The size limit and the backoff for the next attempt, after zero-filling a file ran out of space.
     private long affordable = Long.MAX_VALUE;
     private long fillRetry = ROOM_RETRY;
-    private volatile boolean pressed; // what is being made ready must not take its time
-    private volatile boolean stopped; // nothing is made ready any more
+    // Whether the file being prepared is needed soon, so that zero-filling must not be paced.
+    private volatile boolean pressed;
+    // Whether preparation has been cancelled because the journal is closing.
+    private volatile boolean stopped;
 
     private JournalDirectory(
             JournalConfig config, Disk disk, Loop loop, MarkFile mark, int salt, TreeSet<Long> damaged) {
@@ -89,11 +106,12 @@ final class JournalDirectory {
         this.releases = CompletableFuture.completedFuture(null);
     }
 
-    /** There is no room for a further file. */
+    /** Signals that the disk has no space for another journal file. */
     static final class NoRoomException extends IOException {
         private static final long serialVersionUID = 1;
 
-        final long retryNanos; // until it is worth to ask again
+        // How long the caller should wait before it retries.
+        final long retryNanos;
 
         NoRoomException(String message, long retryNanos) {
             super(message);
@@ -104,7 +122,7 @@ final class JournalDirectory {
     /** A file that is ready for its first group. */
     private record Ready(long number, long capacity) {}
 
-    /** Takes stock after replay. Completes on {@code loop}. */
+    /** Opens the directory after replay, and deletes temporary files. Completes on {@code loop}. */
     static CompletableFuture<JournalDirectory> open(
             JournalConfig config, Disk disk, Entropy entropy, Loop loop, Replayed replayed) {
         Path directory = config.directory();
@@ -130,7 +148,10 @@ final class JournalDirectory {
                 });
     }
 
-    /** The files after the last group: what a crash left of a group in one of them was never acknowledged, and is written over. */
+    /**
+     * Finds the prepared files after the last valid group. A partial group in such a file was never acknowledged, so it
+     * can be overwritten.
+     */
     private CompletableFuture<Void> findUnused(JournalContents contents, JournalPosition tail) {
         boolean tailIsEmpty = tail.offset() <= JournalFormat.FILE_HEADER;
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
@@ -149,7 +170,10 @@ final class JournalDirectory {
         return done;
     }
 
-    /** Where no file waits and nothing had to be replayed, every file can be recycled: so a start after an orderly stop needs no room at all. */
+    /**
+     * Releases all files if there is no prepared file and nothing was replayed. A start after a graceful shutdown can
+     * then recycle a file, and needs no free space.
+     */
     private CompletableFuture<Void> releaseWhatIsEmpty(Replayed replayed) {
         Mark current = mark.latest();
         if (current == null
@@ -170,7 +194,9 @@ final class JournalDirectory {
                         .thenApply(count -> JournalFormat.readFileHeader(head.nioBuffer(), 0)));
     }
 
-    /** What lies below the mark is spare. Without a readable mark everything is in use. */
+    /**
+     * Classifies the files below the mark as spares, and the others as in use. Without a valid mark, all are in use.
+     */
     private void sort(JournalContents contents) {
         Mark current = contents.mark();
         for (long number : contents.files()) {
@@ -193,9 +219,10 @@ final class JournalDirectory {
     // ---- the next file
 
     /**
-     * Makes the next file, and opens it for {@code caller}, on which this completes; fails with {@link NoRoomException} where that may change.
+     * Prepares the next file and opens it for {@code caller}.
      *
-     * @param nanos that it may take, unless {@link #speedUp} says otherwise; 0 if it is needed at once
+     * @param nanos the duration over which to spread the writes until {@link #speedUp} is called, or 0 for full speed
+     * @return a promise that completes on {@code caller}, or fails with {@link NoSpaceException} if a retry may succeed
      */
     Promise<JournalFile> prepare(long nanos, Loop caller) {
         Promise<Ready> promise = caller.promise();
@@ -209,7 +236,7 @@ final class JournalDirectory {
                 .thenApply(opened -> {
                     Check.state(
                             JournalFormat.BLOCK % opened.alignment() == 0,
-                            "the disk of %s wants writes aligned to %s, more than the journal's blocks of %s; set direct to false",
+                            "the disk of %s requires writes aligned to %s bytes, but journal blocks have %s; set bookie.journal.direct to false",
                             opened.path(),
                             opened.alignment(),
                             JournalFormat.BLOCK);
@@ -217,12 +244,12 @@ final class JournalDirectory {
                 });
     }
 
-    /** The file being made ready will be needed soon. Safe from any loop. */
+    /** Stops pacing the current preparation, because the file will be needed soon. */
     void speedUp() {
         pressed = true;
     }
 
-    /** The file being made ready is not needed any more: making it fails with CancellationException. Safe from any loop. */
+    /** Cancels preparation. A file that is being zero-filled fails with {@link CancellationException}. */
     void stopPreparing() {
         stopped = true;
     }
@@ -246,7 +273,12 @@ final class JournalDirectory {
         return filled.thenCompose(capacity -> begin(path, number, capacity));
     }
 
-    /** @param first whether the journal cannot begin without it: then it may take more than a quarter of the room */
+    /**
+     * Creates a zero-filled file whose size is limited by the free space, and completes with that size.
+     *
+     * @param first whether the journal needs this file to start, in which case it may take more than a quarter of the
+     *     free space
+     */
     private CompletableFuture<Long> createFull(Path path, long wanted, long nanos, boolean first) {
         return disk.space(config.directory(), loop).thenCompose(space -> {
             long least = Math.min(wanted, first ? SMALLEST_FILE : SMALLEST_FURTHER);
@@ -273,8 +305,9 @@ final class JournalDirectory {
     }
 
     /**
-     * Removes a file that could not be filled. If room ran out, that may change, and a smaller file may fit already: the free space does not tell of a quota. So that a
-     * full disk is not written to all the time, the pauses grow. Anything else is an error of the disk.
+     * Deletes a file that could not be filled, and fails. If space ran out, the next attempt uses a smaller file,
+     * because the reported free space does not reflect quotas. The backoff grows, so that a full disk is not written to
+     * continuously. Any other failure is passed on as a disk error.
      */
     private CompletableFuture<Long> abandon(Path path, long size, Throwable failure) {
         long pause = fillRetry;
@@ -286,7 +319,9 @@ final class JournalDirectory {
                         ranOut(failure, space, size) ? noRoom(size, space.usable(), pause) : failure));
     }
 
-    /** A spare keeps its size if there is no room to grow, or little beyond: flushes need that more. */
+    /**
+     * Grows a spare to the wanted size, unless that would leave little free space, which flushes need more urgently.
+     */
     private CompletableFuture<Long> growSpare(Path path, long wanted, long nanos) {
         return DurableFiles.with(
                 disk.open(path, access(), loop),
@@ -313,7 +348,10 @@ final class JournalDirectory {
         });
     }
 
-    /** If room ran out while a spare grew, its first {@code whole} bytes are as good as before; anything else is an error of the disk. */
+    /**
+     * Handles a failure to grow a spare. If space ran out, the file is still usable at its old size. Any other failure
+     * is passed on as a disk error.
+     */
     private CompletableFuture<Long> keepSize(long whole, long wanted, Throwable failure) {
         return disk.space(config.directory(), loop)
                 .thenCompose(space -> ranOut(failure, space, wanted - whole)
@@ -321,7 +359,10 @@ final class JournalDirectory {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** By the failure itself, since room may have come meanwhile; by the room that is left where the disk cannot tell. */
+    /**
+     * Returns whether a write failed for lack of space. The exception type is checked first, because space may have
+     * been freed since. The free space is the fallback for errors that are not recognized as a full disk.
+     */
     private static boolean ranOut(Throwable failure, Disk.Space space, long wanted) {
         return failure instanceof DiskFullException
                 || (space.usable() < wanted && !(failure instanceof CancellationException));
@@ -333,7 +374,7 @@ final class JournalDirectory {
         return filled.thenCompose(done -> file.sync());
     }
 
-    /** Writes zeros from {@code at}, piece by piece: at the speed of the disk they would keep its journals waiting. */
+    /** Writes zeros from {@code at} in paced pieces. Writing at full speed would delay journal syncs on this disk. */
     private void fillOn(DiskFile file, long from, long at, long to, WriteRateLimiter rate, Promise<Void> filled) {
         long end = Math.min(to, at + (pressed ? WriteRateLimiter.PIECE_BYTES_MAX : rate.pieceBytes()));
         Futures.whenDone(file.preallocate(end), loop, (done, failure) -> {
@@ -355,7 +396,7 @@ final class JournalDirectory {
         });
     }
 
-    /** Gives a full file its header and its name. */
+    /** Writes the header of a zero-filled or recycled file, and renames the file to its final name. */
     private CompletableFuture<Ready> begin(Path path, long number, long capacity) {
         Path finished = Layout.journalFile(config.directory(), number);
         ByteBuffer header = ByteBuffer.allocateDirect(2 * JournalFormat.BLOCK)
@@ -380,15 +421,15 @@ final class JournalDirectory {
 
     private NoRoomException noRoom(long wanted, long usable, long retryNanos) {
         return new NoRoomException(
-                "a further journal file in %s needs %s bytes and %s are free; make room on that disk, or raise its quota"
+                "another journal file in %s needs %s bytes, but only %s are free; free up space on that disk, or raise its quota"
                         .formatted(config.directory(), wanted, usable),
                 retryNanos);
     }
 
-    /** There may be room, but no inode. */
+    /** Reports that a file could not be created at all, for example because the disk has no free inodes. */
     private NoRoomException noRoom(DiskFullException full) {
         return new NoRoomException(
-                "a further journal file in %s cannot be made: %s".formatted(config.directory(), full.getMessage()),
+                "cannot create another journal file in %s: %s".formatted(config.directory(), full.getMessage()),
                 ROOM_RETRY);
     }
 
@@ -398,7 +439,10 @@ final class JournalDirectory {
 
     // ---- the mark
 
-    /** Moves the mark to {@code position}, unless it is further already, and recycles the files below. Completes on {@code caller}. */
+    /**
+     * Advances the mark to {@code position}, unless it is already further, and recycles the files below it. Completes
+     * on {@code caller}.
+     */
     Promise<Void> release(JournalPosition position, long currentFile, Loop caller) {
         Promise<Void> promise = caller.promise();
         loop.execute(() -> {
@@ -415,7 +459,8 @@ final class JournalDirectory {
             return mark.create(position, currentFile, salt);
         }
         if (position.compareTo(current.position()) <= 0) {
-            return CompletableFuture.completedFuture(null); // never backwards (R37)
+            // The mark never moves backwards (R37).
+            return CompletableFuture.completedFuture(null);
         }
         return mark.advance(current, position, currentFile);
     }
@@ -432,10 +477,11 @@ final class JournalDirectory {
             Path path = Layout.journalFile(config.directory(), number);
             if (damaged.remove(number)) {
                 Path kept = Layout.damagedJournalFile(config.directory(), number);
+                // Without this sync, a crash could undo the rename, and the file would be recycled.
                 done = done.thenCompose(before -> disk.rename(path, kept, loop))
                         .thenCompose(
-                                renamed -> disk.syncDirectory(config.directory(), loop)); // else a crash makes it spare
-            } else if (spares.size() < SPARES_MAX && !roomIsShort) {
+                                renamed -> disk.syncDirectory(config.directory(), loop));
+            } else if (spares.size() < SPARES_MAX && !lowOnSpace) {
                 spares.add(number);
             } else {
                 done = done.thenCompose(before -> disk.delete(path, loop));
@@ -444,14 +490,14 @@ final class JournalDirectory {
         return done;
     }
 
-    /** While room is short, files are deleted when they are released. Safe from any loop. */
+    /** Sets whether disk space is low. If so, spares are deleted, and so is each file when it is released. */
     void roomIsShort(boolean on) {
         loop.execute(() -> {
-            roomIsShort = on;
+            lowOnSpace = on;
             for (Long spare = on ? spares.poll() : null; spare != null; spare = spares.poll()) {
                 Path path = Layout.journalFile(config.directory(), spare);
                 disk.delete(path, loop).exceptionally(stays -> {
-                    log.warn("{} is not needed any more but could not be deleted; the next start uses it", path, stays);
+                    log.warn("cannot delete spare journal file {}; it will be reused after the next start", path, stays);
                     return null;
                 });
             }

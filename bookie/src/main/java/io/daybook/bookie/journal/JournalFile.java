@@ -4,14 +4,17 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.DiskFile;
 import io.netty.buffer.ByteBuf;
 
-/** The file that groups are written to, and how far it has got. The journal's loop only. */
+/** An open journal file and its write position. Used only on the journal loop. */
 final class JournalFile {
     private final DiskFile file;
     private final long number;
-    private final long capacity; // bytes, whole blocks
+    // The size of the file in bytes, which is a multiple of the block size.
+    private final long capacity;
 
-    private long offset = JournalFormat.FILE_HEADER; // where the next group starts
-    private int records; // in the groups below offset
+    // The offset at which the next group is written.
+    private long offset = JournalFormat.FILE_HEADER;
+    // The number of records written to this file.
+    private int records;
 
     JournalFile(DiskFile file, long number, long capacity) {
         this.file = file;
@@ -35,22 +38,24 @@ final class JournalFile {
         return offset == JournalFormat.FILE_HEADER;
     }
 
-    /** Bytes that are free. */
+    /** Returns the number of unused bytes. */
     long room() {
         return capacity - offset;
     }
 
-    /** Whether a quarter is used. */
+    /** Returns whether more than a quarter of the file is used. */
     boolean wellUnderWay() {
         return offset > capacity / 4;
     }
 
-    /** Bytes at the end kept for fences and keys while no further file is ready (R31). */
+    /**
+     * Returns the number of bytes at the end that are reserved for fences and keys until the next file is ready (R31).
+     */
     long reserve() {
         return Math.min(capacity / 8, 16 << 20) / JournalFormat.BLOCK * JournalFormat.BLOCK;
     }
 
-    /** Writes a group where the one before ends. */
+    /** Appends a group to the file. */
     Promise<Void> write(ByteBuf group, int groupRecords) {
         long at = offset;
         offset += group.readableBytes();
@@ -58,7 +63,7 @@ final class JournalFile {
         return file.write(at, group);
     }
 
-    /** Makes all groups written durable. */
+    /** Makes all written groups durable. */
     Promise<Void> sync() {
         return file.sync();
     }

@@ -6,73 +6,78 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of journal files and of the mark: docs/formats/journal.md.
+ * Encodes and decodes journal files and the mark file. See docs/formats/journal.md. Numbers are big-endian.
  *
- * <p>Big-endian. Checksums of groups and records are combined with a mask that differs for each number a file has, and with a random salt of
- * the journal, so that neither stale bytes of a recycled file nor bytes that a client chose can pass for a record.
+ * <p>The checksums of groups and records are XORed with a mask that is derived from the file number and a random salt.
+ * As a result, neither stale data in a recycled file nor a payload crafted by a client can be mistaken for a valid
+ * record.
  */
 final class JournalFormat {
-    /** Groups start, and writes end, at multiples of this. */
+    /** The block size in bytes. Groups start and end at multiples of it. */
     static final int BLOCK = 4096;
 
-    /** Where the first group of a file starts. */
+    /** The size of the file header, which is also the offset of the first group. */
     static final int FILE_HEADER = BLOCK;
 
     static final int GROUP_HEADER = 64;
     static final int RECORD_HEADER = 32;
 
-    /** No record carries more; bounds what a damaged length can ask for. */
+    /** The maximum payload size of a record. It also bounds the memory that a corrupt length field can request. */
     static final int PAYLOAD_MAX = 32 << 20;
 
-    /** No group has more bytes of records. */
+    /** The maximum total size of the records in a group. */
     static final int BODY_MAX = PAYLOAD_MAX + RECORD_HEADER;
 
-    /** The mark file is two slots of one block each, written in turns. */
+    /** The mark file has two slots of one block each, which are written alternately. */
     static final int MARK_SLOTS = 2;
 
     private static final int VERSION = 1;
-    private static final int FILE_MAGIC = 0x44424A46; // "DBJF"
-    private static final int GROUP_MAGIC = 0x44424A47; // "DBJG"
-    private static final int MARK_MAGIC = 0x44424A4D; // "DBJM"
-    private static final int SUMMED_FROM = 8; // headers: magic, checksum, then what is summed
+    // "DBJF" in ASCII.
+    private static final int FILE_MAGIC = 0x44424A46;
+    // "DBJG" in ASCII.
+    private static final int GROUP_MAGIC = 0x44424A47;
+    // "DBJM" in ASCII.
+    private static final int MARK_MAGIC = 0x44424A4D;
+    // A header's checksum covers the bytes after the magic number and the checksum field.
+    private static final int SUMMED_FROM = 8;
     private static final int HEADER = 64;
 
     private JournalFormat() {}
 
-    /** What the head of a file says. */
+    /** The decoded header of a file. */
     record FileHeader(int version, long number, long capacity, int salt) {}
 
     /**
-     * What the head of a group says.
+     * The decoded header of a group.
      *
-     * @param firstSequence number in the file, from 0, of the first record
-     * @param records 0 in an idle marker
-     * @param body bytes of the records
-     * @param synced everything below was on the disk when the group was written (R35)
+     * @param firstSequence the sequence number of the first record, counted from 0 within the file
+     * @param records the number of records, which is 0 for an idle marker
+     * @param body the total size of the records in bytes
+     * @param synced all groups below this position had been synced when this group was written (R35)
      */
     record GroupHeader(long file, long offset, int firstSequence, int records, int body, JournalPosition synced) {
 
-        /** Bytes up to where the next group starts. */
+        /** Returns the length of the group in bytes, including header and padding. */
         int length() {
             return padded(GROUP_HEADER + body);
         }
     }
 
     /**
-     * Where replay starts (R37).
+     * The position at which replay starts (R37).
      *
-     * @param serial grows by one with each mark written
-     * @param position below it replay is unnecessary
-     * @param lastFile highest file in use when the mark was written
+     * @param serial increases by one with each mark that is written
+     * @param position all records below this position are durable in the entry logs
+     * @param lastFile the highest file number in use when the mark was written
      */
     record Mark(long serial, JournalPosition position, long lastFile, int salt) {}
 
-    /** {@code length} rounded up to whole blocks. */
+    /** Rounds {@code length} up to a multiple of the block size. */
     static int padded(int length) {
         return Math.addExact(length, BLOCK - 1) / BLOCK * BLOCK;
     }
 
-    /** What checksums of file {@code number} are combined with: different for any two numbers less than 2³² apart. */
+    /** Returns the checksum mask of a file. It differs for any two file numbers that are less than 2³² apart. */
     static int mask(long number, int salt) {
         return (int) (number * 0x9E3779B1L) ^ salt;
     }
@@ -91,7 +96,7 @@ final class JournalFormat {
         return new FileHeader(VERSION, number, capacity, salt);
     }
 
-    /** The head of a file at {@code at}, or null if there is none. */
+    /** Decodes the file header at index {@code at}, or returns null if it is invalid. */
     static @Nullable FileHeader readFileHeader(ByteBuffer from, int at) {
         if (!isHeader(from, at, FILE_MAGIC)) {
             return null;
@@ -119,7 +124,10 @@ final class JournalFormat {
         into.putInt(at + 4, checksum(into, at + SUMMED_FROM, at + GROUP_HEADER, crc) ^ mask);
     }
 
-    /** The head of a group of file {@code number}, wherever in the file it says it belongs, or null if there is none. */
+    /**
+     * Decodes the group header at index {@code at}, or returns null if it is not a valid header for file
+     * {@code number}. The offset stored in the header is not verified.
+     */
     static @Nullable GroupHeader readGroupHeader(ByteBuffer from, int at, long number, int mask, CRC32C crc) {
         if (from.limit() - at < GROUP_HEADER
                 || from.getInt(at) != GROUP_MAGIC
@@ -143,7 +151,10 @@ final class JournalFormat {
 
     // ---- records
 
-    /** Completes the record at {@code at}, whose payload of {@code length} bytes is already in its place. */
+    /**
+     * Writes the header of the record at index {@code at}. Its payload of {@code length} bytes must already be in
+     * place.
+     */
     static void putRecordHeader(
             ByteBuffer into,
             int at,
@@ -162,7 +173,10 @@ final class JournalFormat {
         into.putInt(at, checksum(into, at + 4, at + RECORD_HEADER + length, crc) ^ mask);
     }
 
-    /** Bytes of the record at {@code at}, all of it below {@code end}, or −1 if there is no valid record {@code sequence}. */
+    /**
+     * Returns the total length of the record at index {@code at}. Returns -1 if the record is invalid, extends beyond
+     * {@code end}, or has another sequence number.
+     */
     static int recordLength(ByteBuffer from, int at, int end, int sequence, int mask, CRC32C crc) {
         if (end - at < RECORD_HEADER) {
             return -1;
@@ -177,7 +191,7 @@ final class JournalFormat {
         return valid ? length : -1;
     }
 
-    /** The kind of the record at {@code at}, or null if this version does not know it. */
+    /** Returns the kind of the record at index {@code at}, or null if this version does not know it. */
     static @Nullable Kind recordKind(ByteBuffer from, int at) {
         int number = from.getInt(at + 8);
         for (Kind kind : KINDS) {
@@ -211,7 +225,7 @@ final class JournalFormat {
         into.putInt(at + 4, checksum(into, at + SUMMED_FROM, at + HEADER, new CRC32C()));
     }
 
-    /** The mark in the slot at {@code at}, or null if there is none. */
+    /** Decodes the mark in the slot at index {@code at}, or returns null if it is invalid. */
     static @Nullable Mark readMark(ByteBuffer from, int at) {
         if (!isHeader(from, at, MARK_MAGIC)) {
             return null;
@@ -223,7 +237,7 @@ final class JournalFormat {
                 from.getInt(at + 12));
     }
 
-    // ---- parts
+    // ---- helpers
 
     private static boolean isHeader(ByteBuffer from, int at, int magic) {
         return from.limit() - at >= HEADER
@@ -231,7 +245,7 @@ final class JournalFormat {
                 && from.getInt(at + 4) == checksum(from, at + SUMMED_FROM, at + HEADER, new CRC32C());
     }
 
-    /** Leaves position and limit as they were. */
+    /** Computes the checksum of a range, without changing the buffer's position or limit. */
     private static int checksum(ByteBuffer bytes, int from, int to, CRC32C crc) {
         int position = bytes.position();
         int limit = bytes.limit();

@@ -8,13 +8,16 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends that share one write and one sync, sorted by who must be told: each caller's loop is given one task.
+ * The appends that share one write and one sync. They are grouped by the caller's loop, so that completing them takes
+ * only one task per loop.
  *
- * <p>That task also releases the payloads: a pooled buffer goes back fastest where it came from.
+ * <p>That task also releases the payloads, because a pooled buffer is cheapest to release on the thread that allocated
+ * it.
  */
 final class JournalGroup {
     private final List<Share> shares = new ArrayList<>(4);
-    private @Nullable Share last; // where the latest went: the next one's place most of the time
+    // The batch of the previous append. Consecutive appends usually come from the same loop.
+    private @Nullable Share last;
 
     boolean isEmpty() {
         return shares.isEmpty();
@@ -29,14 +32,15 @@ final class JournalGroup {
         share.add(append);
     }
 
-    /** Tells all callers, each on its loop and in the order it appended. */
+    /** Completes all appends, each on its caller's loop and in append order. A null {@code failure} means success. */
     void tell(@Nullable BookieException failure) {
         for (Share share : shares) {
             share.failure = failure;
             try {
                 share.caller.execute(share);
             } catch (RejectedExecutionException closed) {
-                share.release(); // the loop has been closed with all that ran on it: nobody is left to be told
+                // The caller's loop has been closed, so only the payloads need to be released.
+                share.release();
             }
         }
     }
@@ -52,7 +56,7 @@ final class JournalGroup {
         return share;
     }
 
-    /** One caller's appends. */
+    /** The appends of one caller loop, as a linked list. */
     private static final class Share implements Runnable {
         private final Loop caller;
         private @Nullable PendingAppend first;

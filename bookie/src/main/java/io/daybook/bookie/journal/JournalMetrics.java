@@ -5,7 +5,7 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.SlowCalls;
 import io.daybook.base.metrics.Timer;
 
-/** What one journal measures, tagged with its directory. Written by the journal's loop. */
+/** The metrics of one journal, labelled with its directory. They are updated on the journal loop. */
 final class JournalMetrics {
     final Timer write;
     final Timer sync;

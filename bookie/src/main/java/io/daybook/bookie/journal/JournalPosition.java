@@ -1,10 +1,10 @@
 package io.daybook.bookie.journal;
 
 /**
- * A place in the journal, ordered.
+ * A position in the journal. Positions are ordered by file, and then by offset.
  *
- * @param file number of the file, from 1
- * @param offset bytes into the file
+ * @param file the number of the file, starting at 1
+ * @param offset the byte offset within the file
  */
 public record JournalPosition(long file, long offset) implements Comparable<JournalPosition> {
 

@@ -28,16 +28,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a journal from its mark on and hands every record over, in order.
+ * Reads a journal from its mark (the stored replay position), and passes every record to a visitor in order.
  *
- * <p>Tells a torn tail from corruption (R36): bytes that are no valid group are dropped as a torn tail unless a later valid group or idle
- * marker, in that or any later file, states that it was written after they had been synced. After damage the rest is still handed over, so that
- * a bookie that has lost records keeps what there is.
+ * <p>Replay distinguishes a torn write from corruption (R36). Invalid bytes are dropped as a torn write, unless the
+ * header of a later group or idle marker shows that they had been synced. After corruption, the remaining records are
+ * still replayed, so that the bookie keeps as much data as possible.
  *
- * <p><b>Threads.</b> One loop, on which the visitor is called. Changes nothing on the disk.
+ * <p>Replay runs on one loop, on which the visitor is also called. It changes nothing on disk.
  */
 public final class JournalReplay {
-    private static final int CHUNK = 1 << 20; // bytes read at once; more only for a larger group
+    // The size of a read, unless a single group is larger.
+    private static final int CHUNK = 1 << 20;
 
     private final JournalConfig config;
     private final Disk disk;
@@ -45,27 +46,36 @@ public final class JournalReplay {
     private final Visitor visitor;
     private final Promise<Replayed> outcome;
     private final CRC32C crc = new CRC32C();
-    private final ArrayDeque<Long> files = new ArrayDeque<>(); // still to be read
+    // The numbers of the files that remain to be read.
+    private final ArrayDeque<Long> files = new ArrayDeque<>();
     private final TreeSet<Long> damaged = new TreeSet<>();
 
-    private JournalPosition end = new JournalPosition(1, 0); // of the last valid group
+    // The end of the last valid group.
+    private JournalPosition end = new JournalPosition(1, 0);
     private int salt;
     private long records;
-    private @Nullable JournalPosition where; // of the first damage
+    // The position of the first corruption, or null if there is none.
+    private @Nullable JournalPosition where;
     private String why = "";
 
-    private @Nullable DiskFile file; // being read
+    // The file being read.
+    private @Nullable DiskFile file;
     private long number;
     private long size;
-    private long offset; // of the next block to look at
+    // The offset of the next block to examine.
+    private long offset;
     private int mask;
-    private boolean headed; // the file's head was looked at
+    // Whether the header of the current file has been processed.
+    private boolean headed;
 
-    private @Nullable ByteBuf chunk; // bytes of the file from chunkStart on
+    // The buffered bytes of the file, starting at offset chunkStart.
+    private @Nullable ByteBuf chunk;
     private long chunkStart;
 
-    private @Nullable GroupHeader group; // whose records are being handed over
-    private int recordAt; // in the group
+    // The group whose records are being passed to the visitor.
+    private @Nullable GroupHeader group;
+    // The offset of the next record within that group.
+    private int recordAt;
     private int recordIndex;
 
     private JournalReplay(JournalConfig config, Disk disk, Loop loop, Visitor visitor) {
@@ -76,13 +86,13 @@ public final class JournalReplay {
         this.outcome = loop.promise();
     }
 
-    /** Takes the records. */
+    /** Receives the replayed records. */
     public interface Visitor {
 
         /**
-         * One record; called on the replay's loop. Takes {@code payload}, empty where the kind has none, over.
+         * Called for each record, on the replay's loop. Takes ownership of {@code payload}, which may be empty.
          *
-         * @return null to go on at once, else replay goes on when it completes, and fails if it fails
+         * @return null to continue immediately, or a future that replay waits for; if the future fails, replay fails
          */
         @Nullable
         CompletableFuture<Void> onRecord(
@@ -90,8 +100,9 @@ public final class JournalReplay {
     }
 
     /**
-     * Reads the journal in {@link JournalConfig#directory}. Completes on {@code loop}; fails with {@link BookieException.Refused} when a newer version
-     * wrote it, with the visitor's failure, or with an IOException when the disk cannot be read.
+     * Replays the journal in {@link JournalConfig#directory}. The promise completes on {@code loop}. It fails with
+     * {@link BookieException.Refused} if a newer version wrote the journal, with an {@code IOException} if the disk
+     * cannot be read, or with the visitor's failure.
      */
     public static Promise<Replayed> run(JournalConfig config, Disk disk, Loop loop, Visitor visitor) {
         var replay = new JournalReplay(config, disk, loop, visitor);
@@ -149,7 +160,7 @@ public final class JournalReplay {
         });
     }
 
-    /** Looks at one block after the other; returns where it must wait. */
+    /** Processes blocks until it has to wait for a read or for the visitor. */
     private void advance() {
         while (!outcome.isDone()) {
             if (group != null) {
@@ -158,7 +169,7 @@ public final class JournalReplay {
                 }
             } else if (offset + BLOCK > size) {
                 if (!headed) {
-                    damage(new JournalPosition(number, 0), "file %s has no head".formatted(number));
+                    damage(new JournalPosition(number, 0), "file %s has no header".formatted(number));
                 }
                 endFile();
                 return;
@@ -181,13 +192,13 @@ public final class JournalReplay {
             return;
         }
         if (header == null || header.number() != number) {
-            damage(new JournalPosition(number, 0), "the head of file %s is damaged".formatted(number));
+            damage(new JournalPosition(number, 0), "the header of file %s is damaged".formatted(number));
         } else {
             salt = header.salt();
             if (header.capacity() > size) {
                 damage(
                         new JournalPosition(number, size),
-                        "file %s has %s bytes where its head promises %s".formatted(number, size, header.capacity()));
+                        "file %s has %s bytes, but its header says %s".formatted(number, size, header.capacity()));
             }
         }
         mask = JournalFormat.mask(number, salt);
@@ -195,18 +206,19 @@ public final class JournalReplay {
         offset = end.file() == number ? Math.max(FILE_HEADER, end.offset()) : FILE_HEADER;
     }
 
-    /** @return false if more of the file must be read first */
+    /** Examines the block at the current offset. Returns false if more of the file must be read first. */
     private boolean readGroup() {
         GroupHeader header = JournalFormat.readGroupHeader(bytes(BLOCK), 0, number, mask, crc);
         if (header != null && header.offset() != offset) {
             damage(
                     new JournalPosition(number, offset),
-                    "a group of offset %s was found at offset %s of file %s"
+                    "a group written for offset %s was found at offset %s of file %s"
                             .formatted(header.offset(), offset, number));
             header = null;
         }
         if (header == null || offset + header.length() > size) {
-            offset += BLOCK; // nothing valid starts here; whether anything should, a later group knows
+            // No valid group starts here. A later group's header will show whether this is corruption.
+            offset += BLOCK;
             return true;
         }
         if (!available(header.length())) {
@@ -216,7 +228,7 @@ public final class JournalReplay {
             damaged.add(header.synced().file());
             damage(
                     end,
-                    "what was written from %s on is lost, yet the group at %s of file %s was written after %s had been synced"
+                    "data from %s on is lost, although the group at offset %s of file %s shows that the journal was synced up to %s"
                             .formatted(end, offset, number, header.synced()));
         }
         group = header;
@@ -225,7 +237,7 @@ public final class JournalReplay {
         return true;
     }
 
-    /** @return false if the visitor wants to be waited for */
+    /** Passes the group's remaining records to the visitor. Returns false if replay has to wait for the visitor. */
     private boolean handOver(GroupHeader header) {
         ByteBuffer bytes = bytes(header.length());
         int bodyEnd = GROUP_HEADER + header.body();
@@ -297,7 +309,7 @@ public final class JournalReplay {
                                 "journal %s: %s".formatted(config.directory(), why)));
     }
 
-    /** Only the first damage is told; all damaged files are kept. */
+    /** Records corruption. Only the first occurrence is reported, but all damaged files are remembered. */
     private void damage(JournalPosition at, String sentence) {
         damaged.add(at.file());
         if (where == null) {
@@ -306,9 +318,12 @@ public final class JournalReplay {
         }
     }
 
-    // ---- bytes of the file
+    // ---- buffering
 
-    /** True if {@code length} bytes from the current offset on are in the chunk; else they are read, and {@link #advance} called then. */
+    /**
+     * Returns true if {@code length} bytes at the current offset are buffered. Otherwise starts a read that calls
+     * {@link #advance} when it completes, and returns false.
+     */
     private boolean available(int length) {
         ByteBuf current = chunk;
         if (current != null && offset >= chunkStart && offset + length <= chunkStart + current.readableBytes()) {
@@ -316,7 +331,8 @@ public final class JournalReplay {
         }
         dropChunk();
         int wanted = (int) Math.min(Math.max(CHUNK, length), size - offset);
-        ByteBuf fresh = Unpooled.wrappedBuffer(new byte[wanted]).clear(); // not pooled: records may be kept for long
+        // The buffer is unpooled, because the visitor may keep records for a long time.
+        ByteBuf fresh = Unpooled.wrappedBuffer(new byte[wanted]).clear();
         DiskFile source = file;
         if (source == null) {
             throw new IllegalStateException("no journal file is open");
@@ -337,7 +353,7 @@ public final class JournalReplay {
     private ByteBuffer bytes(int length) {
         ByteBuf current = chunk;
         if (current == null) {
-            throw new IllegalStateException("nothing of journal file %s is in memory".formatted(number));
+            throw new IllegalStateException("no data of journal file %s is buffered".formatted(number));
         }
         return current.nioBuffer((int) (offset - chunkStart), length);
     }
@@ -349,13 +365,13 @@ public final class JournalReplay {
         }
     }
 
-    // ---- steps
+    // ---- control flow
 
     private interface Step<T> {
         void with(T value);
     }
 
-    /** Goes on in a task of its own, so that a long journal needs no deep stack. */
+    /** Runs {@code step} in a new task after {@code before}, so that a long journal cannot overflow the stack. */
     private <T> void goOnAfter(CompletableFuture<T> before, Step<T> step) {
         before.whenComplete((value, failure) -> {
             if (failure != null) {

@@ -12,12 +12,13 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A journal that no bookie uses, as its operator sees it. Reads what a start would replay, and changes nothing.
+ * A read-only report on the journal of a stopped bookie, for offline tools. It covers the records that the next start
+ * would replay.
  *
- * @param files numbers of the files, ascending; those below the mark hold nothing that is needed
- * @param mark where replay starts; null if there is no mark or it is damaged
- * @param replayed what replay would find
- * @param torn whether a group was being written when the bookie ended: it was never acknowledged
+ * @param files the file numbers in ascending order; files below the mark hold no needed data
+ * @param mark the position at which replay starts, or null if the mark is missing or damaged
+ * @param replayed the result that replay would have
+ * @param torn whether the journal ends in a partially written group, which was never acknowledged
  */
 public record JournalSurvey(List<Long> files, @Nullable JournalPosition mark, Replayed replayed, boolean torn) {
 
@@ -25,7 +26,10 @@ public record JournalSurvey(List<Long> files, @Nullable JournalPosition mark, Re
         files = List.copyOf(files);
     }
 
-    /** Hands every record to {@code visitor}, as {@link JournalReplay#run} does. Called, and completes, on {@code loop}. */
+    /**
+     * Inspects the journal, and passes every record to {@code visitor} as {@link JournalReplay#run} does. Must be
+     * called on {@code loop}, and completes on it.
+     */
     public static CompletionStage<JournalSurvey> run(
             JournalConfig config, Disk disk, Loop loop, JournalReplay.Visitor visitor) {
         return JournalContents.look(disk, config.directory(), loop)
@@ -40,7 +44,10 @@ public record JournalSurvey(List<Long> files, @Nullable JournalPosition mark, Re
                                         torn))));
     }
 
-    /** Whether the header of a group stands at {@code tail} that names this very place: what an earlier life of the file left names another file. */
+    /**
+     * Checks whether the bytes at {@code tail} begin a group header for exactly that position. Stale data in a recycled
+     * file has a different file number.
+     */
     private static CompletionStage<Boolean> isTorn(
             JournalConfig config, JournalContents contents, JournalPosition tail, Disk disk, Loop loop) {
         if (!contents.files().contains(tail.file())) {

@@ -17,16 +17,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mark on disk: two slots written in turns, so that a crash while one is written leaves the other, and no write needs new space.
+ * The file that stores the journal's mark, which is the position at which replay starts. The file has two slots that
+ * are written alternately. A crash during a write therefore leaves the other slot intact, and updates need no free disk
+ * space.
  *
- * <p>One loop; one write at a time.
+ * <p>Must be used on one loop, with one write in flight at a time.
  */
 final class MarkFile {
     private final Disk disk;
     private final Path directory;
     private final Loop loop;
 
-    private @Nullable Mark latest; // what is durable
+    // The most recent durable mark.
+    private @Nullable Mark latest;
 
     MarkFile(Disk disk, Path directory, Loop loop, @Nullable Mark latest) {
         this.disk = disk;
@@ -40,7 +43,7 @@ final class MarkFile {
         return latest;
     }
 
-    /** The better of the two slots, or null if neither is whole. */
+    /** Reads the valid slot with the highest serial number. Completes with null if neither slot is valid. */
     static CompletableFuture<@Nullable Mark> read(Disk disk, Path directory, Loop loop) {
         ByteBuf bytes = Unpooled.buffer(MARK_SLOTS * BLOCK, MARK_SLOTS * BLOCK);
         return DurableFiles.with(
@@ -59,7 +62,7 @@ final class MarkFile {
         return best;
     }
 
-    /** Makes the file, with both slots saying {@code position}; replaces what is there. Durable when the future completes. */
+    /** Creates or replaces the file, with {@code position} in both slots. The future completes when it is durable. */
     CompletableFuture<Void> create(JournalPosition position, long lastFile, int salt) {
         Path finished = Layout.journalMark(directory);
         var mark = new Mark(1, position, lastFile, salt);
@@ -72,7 +75,7 @@ final class MarkFile {
                 .thenRun(() -> latest = mark);
     }
 
-    /** Moves the mark of an existing file. Durable when the future completes. */
+    /** Writes a new mark to the existing file. The future completes when the mark is durable. */
     CompletableFuture<Void> advance(Mark from, JournalPosition position, long lastFile) {
         var mark = new Mark(from.serial() + 1, position, lastFile, from.salt());
         ByteBuffer slot = ByteBuffer.allocate(BLOCK);

@@ -8,17 +8,24 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record on its way to the disk, the records of a group of entries, or a barrier; owns its payload until the caller is told.
+ * A queued journal operation: one record, the records of an {@link EntryGroup}, or a barrier. It owns its payload until
+ * the caller is notified.
  *
- * <p>Written by the caller before it is queued, after that the journal's loop's, in the end the caller's again.
+ * <p>Thread safety: the object belongs to the caller until it is queued, then to the journal loop, and finally to the
+ * caller's loop again.
  */
 final class PendingAppend {
-    private static final int OVERHEAD = 96; // this object, its place in the queue, the record's header
+    // The estimated bytes of this object, its queue slot and the record header.
+    private static final int OVERHEAD = 96;
 
-    final @Nullable Kind kind; // null: a barrier
-    final int records; // of an entry group; 1 for all else
-    final boolean group; // the payload is an EntryGroup
-    final long ledgerId; // of an entry group the first
+    // Null for a barrier.
+    final @Nullable Kind kind;
+    // The number of entries in an EntryGroup, and otherwise 1.
+    final int records;
+    // Whether the payload is an EntryGroup.
+    final boolean group;
+    // For an EntryGroup, the ledger of its first entry.
+    final long ledgerId;
     final long entryId;
     final Loop caller;
     final Completion completion;
@@ -26,7 +33,8 @@ final class PendingAppend {
     private @Nullable ByteBuf payload;
 
     @Nullable
-    PendingAppend next; // in the group's list of the same caller
+    // The next append from the same caller loop in the JournalGroup.
+    PendingAppend next;
 
     PendingAppend(
             @Nullable Kind kind,
@@ -38,7 +46,7 @@ final class PendingAppend {
         this(kind, ledgerId, entryId, payload, 1, false, caller, completion);
     }
 
-    /** The entries of a group: as many records, which share a write and are told of together. */
+    /** Creates an append with one record per entry. The records share one write and one completion. */
     static PendingAppend group(ByteBuf entries, int count, Loop caller, Completion completion) {
         return new PendingAppend(
                 Kind.ENTRY, EntryGroup.firstLedger(entries), -1, entries, count, true, caller, completion);
@@ -63,12 +71,12 @@ final class PendingAppend {
         this.completion = completion;
     }
 
-    /** Bytes it counts for while it waits. */
+    /** Returns the number of bytes that this append counts towards the queue limit. */
     int charge() {
         return OVERHEAD + records * JournalFormat.RECORD_HEADER + payloadLength();
     }
 
-    /** Payload bytes of its records. */
+    /** Returns the total payload size of the records. */
     int payloadLength() {
         if (payload == null) {
             return 0;
@@ -76,7 +84,7 @@ final class PendingAppend {
         return payload.readableBytes() - (group ? records * EntryGroup.LENGTH_SIZE : 0);
     }
 
-    /** Bytes of its records in the journal. */
+    /** Returns the size of the records in the journal, including their headers. */
     long bodyLength() {
         return (long) records * JournalFormat.RECORD_HEADER + payloadLength();
     }
@@ -93,7 +101,9 @@ final class PendingAppend {
         }
     }
 
-    /** Fences, keys and the like have room kept for them (R31). */
+    /**
+     * Returns whether this append may use the space that is reserved for fences, keys and other control records (R31).
+     */
     boolean mayUseReserve() {
         return kind != Kind.ENTRY && kind != Kind.LAC;
     }

@@ -3,23 +3,24 @@ package io.daybook.bookie.journal;
 import java.util.List;
 
 /**
- * What replay found. In both cases every record that could be read has been handed over; the journal is opened with this.
+ * The result of replaying a journal, which is needed to open it for writing. All readable records have been passed to
+ * the visitor, even if the journal is corrupt.
  */
 public sealed interface Replayed {
 
-    /** Where the last valid group ends; later groups say that they follow it. */
+    /** Returns the end of the last valid group. The next group records this as its synced position. */
     JournalPosition tail();
 
-    /** Records handed over. */
+    /** Returns the number of replayed records. */
     long records();
 
-    /** What checksums of this journal are salted with; 0 where there is no journal yet. */
+    /** Returns the salt of the journal's checksums, or 0 if the journal does not exist yet. */
     int salt();
 
-    /** Files that are kept for salvage rather than recycled. */
+    /** Returns the numbers of the files that must be kept for salvage instead of being recycled. */
     List<Long> damagedFiles();
 
-    /** Everything that was acknowledged is there; a torn last group, if any, never was. */
+    /** All acknowledged records were found. A torn last group may have been dropped, but it was never acknowledged. */
     record Clean(JournalPosition tail, long records, int salt) implements Replayed {
         @Override
         public List<Long> damagedFiles() {
@@ -28,10 +29,10 @@ public sealed interface Replayed {
     }
 
     /**
-     * Records that may have been acknowledged are gone: the bookie marks its ledgers as suspect (R36, R79).
+     * Records that may have been acknowledged are lost, so the bookie must mark its ledgers as suspect (R36, R79).
      *
-     * @param where start of the first loss
-     * @param why a sentence for the operator
+     * @param where the position at which the first loss starts
+     * @param why a description for the operator
      */
     record Corrupt(
             JournalPosition tail, long records, int salt, List<Long> damagedFiles, JournalPosition where, String why)

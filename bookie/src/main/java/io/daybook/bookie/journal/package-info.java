@@ -1,10 +1,13 @@
 /**
- * Makes records durable before they are acknowledged.
+ * The journal: the write-ahead log that makes records durable before a bookie acknowledges them.
  *
- * <p>Read {@link io.daybook.bookie.journal.Journal}, then {@code GroupBuffer} and {@code JournalFile}, which put a group on the disk, {@code
- * JournalDirectory}, which makes files ready ahead of need and recycles them, and {@link io.daybook.bookie.journal.JournalReplay}. One
- * loop per directory owns all of it except {@link io.daybook.bookie.journal.Journal#append}; a second loop makes files ready. Nothing here
- * knows what a ledger is, or a socket. Format: docs/formats/journal.md, constants in {@code JournalFormat}.
+ * <p>Start with {@link io.daybook.bookie.journal.Journal}. {@code GroupBuffer} and {@code JournalFile} write groups of
+ * records, {@code JournalDirectory} preallocates and recycles files, and
+ * {@link io.daybook.bookie.journal.JournalReplay} reads the journal at startup.
+ *
+ * <p>Each journal has one loop that writes records and a second loop that prepares files. Any loop may append. This
+ * package does not depend on ledger state or networking. The format is described in docs/formats/journal.md and
+ * implemented by {@code JournalFormat}.
  */
 @NullMarked
 package io.daybook.bookie.journal;

@@ -11,10 +11,12 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Entries of one ledger that one request adds; a stock client's add is a group of one. Each entry is answered exactly once, on the ledger's loop.
+ * The entries that one request adds to one ledger. An add from an Apache BookKeeper client is a group with a single
+ * entry. The result of each entry is reported exactly once, on the ledger's loop.
  *
- * <p><b>Buffers.</b> Owns the bytes of its entries until the journal has them, or borrows them from a {@link FrameAppend}: then whoever made the group calls
- * {@link #keep} before the frame goes.
+ * <p><b>Buffers.</b> A group either owns its entries until it passes them to the journal, or borrows them from a
+ * request frame (see {@link FrameAppend}). In the second case, the creator of the group must call
+ * {@link #retainEntries} before it releases the frame.
  */
 public abstract class AddGroup implements DurableLog.Completion {
     final byte[] key;
@@ -22,31 +24,36 @@ public abstract class AddGroup implements DurableLog.Completion {
     final boolean highPriority;
     final int count;
 
-    private final boolean single; // one packaged entry without the length that stands before each entry of a group
-    private @Nullable ByteBuf entries; // null once the journal has them or the group was refused
-    private @Nullable FrameAppend frame; // whose buffer the entries are, narrowed to them
-    private @Nullable HostedLedger ledger; // null until a ledger takes the group
+    // Whether the buffer holds one bare entry, without the length prefix that entries have in an EntryGroup.
+    private final boolean single;
+    // Null after the entries were passed to the journal or the group was rejected.
+    private @Nullable ByteBuf entries;
+    // The frame whose buffer the entries are borrowed from, or null if this group owns them.
+    private @Nullable FrameAppend frame;
+    // Null until a ledger starts to process the group.
+    private @Nullable HostedLedger ledger;
     private boolean lackedRoom;
-    private long lacksRoomSince; // reading of the loop's clock
+    // When the group first found the write cache full, on the loop's clock.
+    private long waitStartNanos;
 
     /**
-     * One entry. Takes {@code entry} over.
+     * Creates a group with one entry, and takes ownership of {@code entry}.
      *
-     * @param entry packaged entry of at least 24 bytes
-     * @param key access key, not to be changed
-     * @param recovery whether the fence is ignored
+     * @param entry the entry with its header, at least 24 bytes long
+     * @param key the ledger's master key, which must not be modified
+     * @param recovery whether this is a recovery add, which is accepted even if the ledger is fenced
      */
     protected AddGroup(ByteBuf entry, byte[] key, boolean recovery, boolean highPriority) {
         this(entry, 1, true, null, key, recovery, highPriority);
     }
 
     /**
-     * Entries of a client that knows groups.
+     * Creates a group from a request that carries several entries.
      *
-     * @param entries as {@link EntryGroup} has them, each of at least 24 bytes, all of one ledger
-     * @param count how many these are
-     * @param frame whose buffer {@code entries} is, which stays the caller's; null if {@code entries} are taken over
-     * @param key access key, not to be changed
+     * @param entries entries of one ledger in the {@link EntryGroup} encoding, each at least 24 bytes long
+     * @param count the number of entries
+     * @param frame the frame from which {@code entries} is borrowed, or null to take ownership of {@code entries}
+     * @param key the ledger's master key, which must not be modified
      */
     protected AddGroup(ByteBuf entries, int count, @Nullable FrameAppend frame, byte[] key, boolean highPriority) {
         this(entries, count, false, frame, key, false, highPriority);
@@ -69,18 +76,21 @@ public abstract class AddGroup implements DurableLog.Completion {
         this.highPriority = highPriority;
     }
 
-    /** So ended {@code number} entries from the one at {@code from} on; OK only if they are durable with their ledger's key (R16). */
+    /**
+     * Reports the result of {@code number} entries, starting at index {@code from}. The status is OK only if the
+     * entries and the ledger's key are durable (R16).
+     */
     protected abstract void answered(int from, int number, Status status);
 
-    /** Identifies the connection of the request; see {@link LedgerGuard}. Null if it has none. */
+    /** Returns the identity of the request's connection, or null if there is none; see {@link LedgerGuard}. */
     protected @Nullable Object connection() {
         return null;
     }
 
-    /** Nothing is done with the entries before a question is answered that leaves this process. */
+    /** Called when the group has to wait for a metadata lookup before its entries are processed. */
     protected void waits() {}
 
-    /** Moves the entries to memory of their own; before anything was done with them. */
+    /** Copies the entries to a private buffer. Must be called before any entry has been processed. */
     protected final void copyEntries(ByteBufAllocator allocator) {
         ByteBuf shared = entries();
         ByteBuf copy = allocator
@@ -91,7 +101,7 @@ public abstract class AddGroup implements DurableLog.Completion {
         frame = null;
     }
 
-    /** The frame goes: what is still needed of it gets a hold on its memory. */
+    /** Retains the entries if they are still borrowed from the frame, so that the frame can be released. */
     public final void keep() {
         ByteBuf shared = entries;
         if (frame != null && shared != null) {
@@ -100,7 +110,7 @@ public abstract class AddGroup implements DurableLog.Completion {
         frame = null;
     }
 
-    /** Nobody wants the entries any more. */
+    /** Discards the entries, and releases their buffer unless it is borrowed. */
     public final void drop() {
         ByteBuf bytes = entries();
         entries = null;
@@ -109,7 +119,7 @@ public abstract class AddGroup implements DurableLog.Completion {
         }
     }
 
-    /** Ends the whole group before anything of it took effect. */
+    /** Rejects the whole group. None of its entries may have taken effect. */
     final void refuse(Status status) {
         drop();
         answered(0, count, status);
@@ -119,7 +129,7 @@ public abstract class AddGroup implements DurableLog.Completion {
         ledger = owner;
     }
 
-    /** Entries of the group. */
+    /** Returns the number of entries. */
     protected final int count() {
         return count;
     }
@@ -127,43 +137,46 @@ public abstract class AddGroup implements DurableLog.Completion {
     final HostedLedger ledger() {
         HostedLedger owner = ledger;
         if (owner == null) {
-            throw new IllegalStateException("a group of adds was answered before a ledger had it");
+            throw new IllegalStateException("a group of adds was completed before it was assigned to a ledger");
         }
         return owner;
     }
 
-    /** Borrows the entries. */
+    /** Returns the entries, without transferring ownership. */
     final ByteBuf entries() {
         ByteBuf bytes = entries;
         if (bytes == null) {
-            throw new IllegalStateException("the entries of this group were given away");
+            throw new IllegalStateException("the entries of this group have already been handed over or released");
         }
         return bytes;
     }
 
-    /** Whether {@link #entries} is one packaged entry and nothing else. */
+    /** Returns whether {@link #entries} holds one bare entry, without a length prefix. */
     final boolean single() {
         return single;
     }
 
-    /** A walk over {@link #entries}, before the first. */
+    /** Returns a cursor over {@link #entries}, positioned before the first entry. */
     final EntryGroup walk() {
         return single ? EntryGroup.ofOne(entries()) : new EntryGroup(entries());
     }
 
-    /** The frame that the entries are part of; null if they have a hold on their memory. */
+    /** Returns the frame from which the entries are borrowed, or null if this group owns them. */
     final @Nullable FrameAppend frame() {
         return frame;
     }
 
-    /** What came before in the same frame is appended now, so that a ledger's entries are in the journal in the order they came. */
+    /**
+     * Appends the earlier groups of the same frame to the journal now, so that a ledger's entries are journaled in
+     * arrival order.
+     */
     final void endSharing() {
         if (frame != null) {
             frame.append();
         }
     }
 
-    /** The add of the entry at {@code index}, the current one of {@link #walk}, by itself. */
+    /** Splits off a single-entry group for the current entry of the {@link #cursor}, whose index is {@code index}. */
     final AddGroup entry(int index) {
         return new AddGroup(entries().retainedSlice(), key, recovery, highPriority) {
             @Override
@@ -178,13 +191,15 @@ public abstract class AddGroup implements DurableLog.Completion {
         };
     }
 
-    /** Puts another copy of the same entry, which is taken over, in the place of this single one. */
+    /** Replaces the entry of a single-entry group with another copy of it, and takes ownership of {@code copy}. */
     final void replaceEntry(ByteBuf copy) {
         drop();
         entries = copy;
     }
 
-    /** Gives the entries to {@code log}; not for those of a frame. */
+    /**
+     * Appends the entries to {@code log}, which takes ownership. Must not be used for entries borrowed from a frame.
+     */
     final void appendTo(DurableLog log, Loop loop) {
         ByteBuf bytes = entries();
         entries = null;
@@ -196,30 +211,30 @@ public abstract class AddGroup implements DurableLog.Completion {
         }
     }
 
-    /** The journal is done with all entries. */
+    /** Called by the journal when the append of all entries has completed. */
     @Override
     public final void done(@Nullable BookieException failure) {
         appended(count, failure);
     }
 
-    /** The journal is done with the first {@code number} entries. */
+    /** Reports that the journal append of the first {@code number} entries has completed. */
     final void appended(int number, @Nullable BookieException failure) {
         HostedLedger owner = ledger();
         answered(0, number, owner.durably(failure));
         owner.ended();
     }
 
-    /** Whether the store has had no room for it before. */
+    /** Returns whether this group has already had to wait for space in the write cache. */
     final boolean lackedRoom() {
         return lackedRoom;
     }
 
-    final long lacksRoomSince() {
-        return lacksRoomSince;
+    final long waitStartNanos() {
+        return waitStartNanos;
     }
 
-    final void lacksRoomSince(long nanos) {
+    final void startWaitingForSpace(long nanos) {
         lackedRoom = true;
-        lacksRoomSince = nanos;
+        waitStartNanos = nanos;
     }
 }

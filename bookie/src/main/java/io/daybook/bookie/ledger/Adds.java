@@ -17,23 +17,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How entries get into the ledgers of one loop: may they get in (R14), are they well made (R21), are they there already (R18, R19); then
- * into the write cache and the journal, and back when they are durable (R16).
+ * The add path for the ledgers of one loop. It checks that an add is permitted (R14), that its entries are valid (R21)
+ * and whether they are duplicates (R18, R19). It then puts the entries into the write cache and the journal, and
+ * acknowledges them once they are durable (R16).
  *
- * <p>What holds for all entries of a group is asked once, what holds for each is asked of each, and when all are new and in order they take effect in one step
- * and are one append. Otherwise each goes on as a group of its own. The state of a ledger is {@link HostedLedger}'s; here is only what waits for room.
+ * <p>Permission is checked once per group, and validity once per entry. If all entries are new and in order, they take
+ * effect in one step and share one journal append. Otherwise the group is split, and each entry is processed
+ * separately.
+ *
+ * <p>Ledger state is kept in {@link HostedLedger}. This class only holds the adds that wait for space in the write
+ * cache.
  */
 final class Adds {
     private static final Logger LOG = LoggerFactory.getLogger(Adds.class);
     private static final long ROOM_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long ROOM_WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(4); // stock clients wait 5 s
+    // Shorter than the 5 s add timeout of Apache BookKeeper clients.
+    private static final long ROOM_WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private final Loop loop;
     private final EntryStore store;
     private final DurableLog log;
     private final ExplicitLac.Queue explicitLacs;
     private final EntryCheck check = new EntryCheck();
-    private final ArrayDeque<AddGroup> withoutRoom = new ArrayDeque<>(); // single ones
+    // Adds that wait for space in the write cache, oldest first. Each group has a single entry.
+    private final ArrayDeque<AddGroup> withoutRoom = new ArrayDeque<>();
     private boolean retryScheduled;
 
     Adds(Loop loop, LedgerServices services, ExplicitLac.Queue explicitLacs) {
@@ -43,7 +50,7 @@ final class Adds {
         this.explicitLacs = explicitLacs;
     }
 
-    /** Begins with a group for {@code ledger}, which is loaded. */
+    /** Starts to process a group of adds. The ledger must be loaded. */
     void begin(HostedLedger ledger, AddGroup group) {
         group.at(ledger);
         if (group.recovery) {
@@ -68,7 +75,9 @@ final class Adds {
         }
     }
 
-    /** Whether each entry has a higher id than any before (else R18 and R19 apply), and is well made (R21). */
+    /**
+     * Returns whether every entry is valid (R21) and has a higher id than all earlier ones, so cannot be a duplicate.
+     */
     private boolean newAndInOrder(HostedLedger ledger, AddGroup group) {
         ByteBuf entries = group.entries();
         EntryGroup walk = group.walk();
@@ -83,7 +92,7 @@ final class Adds {
         return good;
     }
 
-    /** Each entry from the one at {@code index} on goes on by itself: it may change what the next one meets. */
+    /** Processes the entries from {@code index} on individually, because each can affect the outcome of the next. */
     private void oneByOne(HostedLedger ledger, AddGroup group, int index) {
         group.endSharing();
         AddGroup[] each = new AddGroup[group.count - index];
@@ -100,7 +109,7 @@ final class Adds {
         }
     }
 
-    // ---- into the write cache and the journal
+    // ---- writing to the cache and the journal
 
     private void put(HostedLedger ledger, AddGroup group) {
         if (!tryPut(ledger, group)) {
@@ -108,7 +117,12 @@ final class Adds {
         }
     }
 
-    /** Makes the entries visible to reads and sends them to the journal; false, with nothing done, if there is no room for a single one. */
+    /**
+     * Puts the entries into the write cache, where reads see them, and appends them to the journal. If the cache fills
+     * up, the remaining entries of a multi-entry group are processed individually.
+     *
+     * @return false if the group has a single entry and the cache has no space for it; nothing is changed then
+     */
     private boolean tryPut(HostedLedger ledger, AddGroup group) {
         ByteBuf entries = group.entries();
         int from = entries.readerIndex();
@@ -147,7 +161,7 @@ final class Adds {
         return !group.single();
     }
 
-    /** Sends entries that are in the write cache to the journal, behind their ledger's key; then {@code lac} is known to be confirmed. */
+    /** Appends cached entries to the journal after the ledger's key, and raises the ledger's LAC to {@code lac}. */
     private void append(HostedLedger ledger, AddGroup group, long lac) {
         ledger.appendKey();
         ledger.began();
@@ -160,7 +174,7 @@ final class Adds {
         }
     }
 
-    // ---- an entry that may be there already; groups are single ones here
+    // ---- possible duplicates (single-entry groups only)
 
     private void lookForCopy(HostedLedger ledger, AddGroup group) {
         long entryId = EntryHeader.entryId(group.entries());
@@ -179,7 +193,7 @@ final class Adds {
     private void copyLookedFor(
             HostedLedger ledger, AddGroup group, @Nullable ReadOutcome outcome, @Nullable Throwable failure) {
         ByteBuf copy = outcome instanceof ReadOutcome.Found found ? found.body() : null;
-        // the fence may have come meanwhile (R15)
+        // The ledger may have been fenced during the read (R15).
         Status refusal = failure != null ? HostedLedger.status(failure) : ledger.refusal(group);
         ByteBuf newer = refusal != null ? null : store.cached(ledger.id(), EntryHeader.entryId(group.entries()), loop);
         if (copy != null && (refusal != null || newer != null)) {
@@ -192,11 +206,16 @@ final class Adds {
         } else if (copy != null) {
             keepCopy(ledger, group, copy);
         } else {
-            put(ledger, group); // there is nothing, or nothing readable: then this copy replaces it (R19)
+            // The stored entry is missing or unreadable, so the new copy replaces it (R19).
+            put(ledger, group);
         }
     }
 
-    /** Keeps the copy that is here, and answers when that one is durable: being in memory is not (R18, R19). */
+    /**
+     * Handles a duplicate add. The stored copy is kept unless it is corrupt, and an add with a different payload is
+     * rejected. The copy is journaled again before the add is acknowledged, because it may exist only in memory (R18,
+     * R19).
+     */
     private void keepCopy(HostedLedger ledger, AddGroup group, ByteBuf copy) {
         DigestType digest = ledger.digest();
         if (digest != null && !check.digestHolds(copy, digest)) {
@@ -205,7 +224,7 @@ final class Adds {
         } else if (digest != null && !EntryCheck.sameContent(copy, group.entries(), digest)) {
             copy.release();
             LOG.warn(
-                    "refused an add: another payload is stored under its id ledger={} entry={}",
+                    "rejected an add: a different payload is already stored under its id ledger={} entry={}",
                     ledger.id(),
                     EntryHeader.entryId(group.entries()));
             group.refuse(Status.BAD_REQUEST);
@@ -215,21 +234,23 @@ final class Adds {
         }
     }
 
-    // ---- no room
+    // ---- back-pressure when the write cache is full
 
     /*
-     * Better late than refused, since a stock writer replaces a bookie that refuses. How many entries can wait is bounded by the byte budgets of the
-     * connections they came over; how long they do is bounded here. Nobody overtakes them: each would then fill a gap, which takes a look at the disk, and
-     * leave its ledger's entries mixed over two files.
+     * Queues an add until the write cache has space. Waiting is better than rejecting, because an Apache BookKeeper
+     * writer replaces a bookie that rejects an add. The byte budgets of the connections bound the size of the queue,
+     * and this method bounds the waiting time. Later adds must not overtake queued ones: each queued add would then
+     * need a disk read to check for a duplicate, and the ledger's entries would be interleaved across two files.
      */
 
     private void waitForRoom(HostedLedger ledger, AddGroup group) {
         long now = loop.clock().nanos();
         if (!group.lackedRoom()) {
-            group.lacksRoomSince(now);
+            group.startWaitingForSpace(now);
             withoutRoom.addLast(group);
-        } else if (now - group.lacksRoomSince() <= ROOM_WAIT_MAX_NANOS) {
-            withoutRoom.addFirst(group); // where it was
+        } else if (now - group.waitStartNanos() <= ROOM_WAIT_MAX_NANOS) {
+            // Keep its position at the head of the queue.
+            withoutRoom.addFirst(group);
         } else {
             group.refuse(Status.BUSY);
             return;
@@ -248,15 +269,17 @@ final class Adds {
         }
     }
 
-    /** From the oldest on, until one is back in the queue: room is only made between tasks. */
+    /** Retries the waiting adds in order, until one is queued again. No space can be freed during this task. */
     private void retry() {
         for (AddGroup group = withoutRoom.poll(); group != null; group = withoutRoom.poll()) {
             HostedLedger ledger = group.ledger();
-            Status refusal = ledger.refusal(group); // a fence may have come meanwhile (R15)
+            // The ledger may have been fenced while the add was waiting (R15).
+            Status refusal = ledger.refusal(group);
             if (refusal != null) {
                 group.refuse(refusal);
             } else if (EntryHeader.entryId(group.entries()) <= ledger.lastEntry()) {
-                lookForCopy(ledger, group); // and so may another copy
+                // Another copy of the entry may have been stored in the meantime.
+                lookForCopy(ledger, group);
             } else {
                 put(ledger, group);
             }
@@ -267,7 +290,7 @@ final class Adds {
         }
     }
 
-    /** Ends the adds that wait for room. */
+    /** Fails all adds that are waiting for space. */
     void stop() {
         for (AddGroup group = withoutRoom.poll(); group != null; group = withoutRoom.poll()) {
             group.refuse(Status.IO_ERROR);

@@ -4,7 +4,7 @@ import io.daybook.ledger.protocol.Status;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** Requests that wait for their ledger to be loaded; bounded. */
+/** A bounded queue of requests that wait for their ledger's state to be loaded. */
 final class Backlog {
     private static final int REQUESTS_MAX = 10_000;
 
@@ -24,7 +24,7 @@ final class Backlog {
         return requests.isEmpty();
     }
 
-    /** Lets all go on, in order, or refuses them. */
+    /** Runs all requests in order, or rejects them all if {@code refusal} is not null. */
     void end(@Nullable Status refusal) {
         for (Waiting request : requests) {
             if (refusal == null) {

@@ -6,8 +6,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something about a ledger that must be in the journal before it may be answered for: its key, its fence. Any number of askers share one
- * record (R25); a record the journal had no room for is written again for the next asker.
+ * Tracks whether a piece of ledger state, such as the key or the fence, is durable in the journal. Requests that depend
+ * on the state are not acknowledged before then.
+ *
+ * <p>Concurrent requests share one journal record (R25). If the journal rejects the record, the next request writes it
+ * again.
  */
 final class DurableFact {
     private enum State {
@@ -17,7 +20,8 @@ final class DurableFact {
     }
 
     private State state;
-    private @Nullable ArrayDeque<Consumer<@Nullable BookieException>> waiting; // only while PENDING
+    // Non-null only in state PENDING.
+    private @Nullable ArrayDeque<Consumer<@Nullable BookieException>> waiting;
 
     DurableFact(boolean durable) {
         state = durable ? State.DURABLE : State.MISSING;
@@ -27,7 +31,7 @@ final class DurableFact {
         return state == State.DURABLE;
     }
 
-    /** True if nobody has written the record: the caller must do it now, and report to {@link #done}. */
+    /** Returns true if the record still has to be written. The caller must then write it and call {@link #done}. */
     boolean start() {
         if (state != State.MISSING) {
             return false;
@@ -36,14 +40,14 @@ final class DurableFact {
         return true;
     }
 
-    /** Calls {@code told} once the record is durable, with null, or with why nobody knows. */
+    /** Calls {@code callback} with null once the record is durable, or with the failure if it could not be written. */
     void await(Consumer<@Nullable BookieException> told) {
         if (state == State.DURABLE) {
             told.accept(null);
             return;
         }
         if (state == State.MISSING) {
-            told.accept(new BookieException.Overloaded("the journal had no room for the ledger's record; retry later"));
+            told.accept(new BookieException.Overloaded("the journal had no space for the ledger's record; retry later"));
             return;
         }
         if (waiting == null) {

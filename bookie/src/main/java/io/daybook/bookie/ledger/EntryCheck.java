@@ -10,17 +10,17 @@ import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
-/** What can be told from the bytes of a packaged entry alone (R19, R21). Belongs to one loop. All buffers are borrowed. */
+/** Validates entries using only their own bytes (R19, R21). Not thread-safe. All buffers are borrowed. */
 final class EntryCheck {
     private final CRC32 crc32 = new CRC32();
     private final CRC32C crc32c = new CRC32C();
 
     /**
-     * Whether the entry may be stored (R21).
+     * Returns whether the entry is well-formed and matches its checksum (R21).
      *
-     * @param body at least {@link EntryHeader#IDS_SIZE} bytes
-     * @param entryId as it stands in {@code body}
-     * @param digest null if the ledger's record was not read: then little is asked
+     * @param body the entry, at least {@link EntryHeader#IDS_SIZE} bytes long
+     * @param entryId the entry id in {@code body}
+     * @param digest the ledger's digest type, or null if it is unknown, in which case only the entry id is checked
      */
     boolean acceptable(ByteBuf body, long entryId, boolean recovery, @Nullable DigestType digest) {
         if (entryId < 0) {
@@ -42,7 +42,9 @@ final class EntryCheck {
         return digestHolds(body, digest);
     }
 
-    /** Whether two copies hold the same payload and cumulative length; other fields may differ legally (R19). */
+    /**
+     * Returns whether two copies have the same payload and cumulative length. Other fields may legally differ (R19).
+     */
     static boolean sameContent(ByteBuf one, ByteBuf other, DigestType digest) {
         int payloadAt = EntryHeader.SIZE + digest.size();
         return one.readableBytes() == other.readableBytes()
@@ -56,7 +58,7 @@ final class EntryCheck {
                         one.readableBytes() - payloadAt);
     }
 
-    /** False if the entry's own checksum says it is damaged; true where only a reader with the password could tell. */
+    /** Verifies the entry's checksum. An HMAC digest always passes, because verifying it requires the password. */
     boolean digestHolds(ByteBuf body, DigestType digest) {
         if (body.readableBytes() < EntryHeader.SIZE + digest.size()) {
             return false;
@@ -73,8 +75,9 @@ final class EntryCheck {
         checksum.reset();
         int payloadAt = EntryHeader.SIZE + digest.size();
         if (body.nioBufferCount() == 1) {
+            // Netty reuses this ByteBuffer, which avoids an allocation.
             ByteBuffer view =
-                    body.internalNioBuffer(body.readerIndex(), body.readableBytes()); // the same one each time
+                    body.internalNioBuffer(body.readerIndex(), body.readableBytes());
             int from = view.position();
             int end = view.limit();
             checksum.update(view.limit(from + EntryHeader.SIZE));

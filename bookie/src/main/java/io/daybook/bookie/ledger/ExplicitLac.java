@@ -10,16 +10,22 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The highest last confirmed id of a ledger that came without an entry, and who waits for it to be durable (R63b). */
+/**
+ * A ledger's explicit LAC: the highest last add confirmed that the writer has sent in a separate packet instead of with
+ * an entry. Also holds the requests that wait for that packet to become durable (R63b).
+ */
 final class ExplicitLac {
     private static final int LAC_AT = 8;
 
-    private byte @Nullable [] packet; // null until the first came
+    // Null until the first packet arrives.
+    private byte @Nullable [] packet;
     private long lac = -1;
-    private List<StatusAnswer> waiting = new ArrayList<>(1); // for the next record
-    private int appending; // records on their way to the disk
+    // The requests that the next journal record will acknowledge.
+    private List<StatusAnswer> waiting = new ArrayList<>(1);
+    // The number of journal records in flight.
+    private int appending;
 
-    /** As it was stored, if it was: nobody waits. */
+    /** Creates the state from a stored packet, or an empty state if {@code stored} is null. */
     ExplicitLac(byte @Nullable [] stored) {
         if (stored != null) {
             packet = stored;
@@ -35,12 +41,17 @@ final class ExplicitLac {
         return packet;
     }
 
-    /** Whether nothing waits for the journal. */
+    /** Returns whether no request is waiting for the journal. */
     boolean durable() {
         return appending == 0 && waiting.isEmpty();
     }
 
-    /** Takes a packet; a lower one changes nothing. {@code answer} comes once the highest is durable. True if it was the highest. */
+    /**
+     * Records a packet, unless its LAC is not higher than the current one. Either way, {@code callback} is called once
+     * the highest packet is durable.
+     *
+     * @return whether the packet raised the LAC
+     */
     boolean offer(long offered, byte[] offeredPacket, StatusAnswer answer) {
         boolean raised = packet == null || offered > lac;
         if (raised) {
@@ -54,7 +65,9 @@ final class ExplicitLac {
         return raised;
     }
 
-    /** The highest packet goes to the journal; whoever waits now is told of the end through what this returns. */
+    /**
+     * Starts a journal append of the highest packet. The returned callback completes the requests that are waiting now.
+     */
     StatusAnswer begin() {
         List<StatusAnswer> answers = waiting;
         waiting = new ArrayList<>(1);
@@ -65,7 +78,10 @@ final class ExplicitLac {
         };
     }
 
-    /** Ledgers of one loop whose explicit last confirmed ids are written with the next add, or after 5 ms without one. */
+    /**
+     * The ledgers of one loop whose explicit LAC has yet to be journaled. It is written with the next add, or after 5
+     * ms.
+     */
     static final class Queue {
         private static final long WAIT_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -88,7 +104,9 @@ final class ExplicitLac {
             }
         }
 
-        /** Called also when entries were appended, since the journal then writes a group anyway. */
+        /**
+         * Journals the LAC of all queued ledgers. Also called after each add, because the journal then syncs anyway.
+         */
         void appendAll() {
             if (!ledgers.isEmpty()) {
                 List<HostedLedger> now = List.copyOf(ledgers);

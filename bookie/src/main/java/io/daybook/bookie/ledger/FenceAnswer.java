@@ -3,19 +3,27 @@ package io.daybook.bookie.ledger;
 import io.daybook.ledger.protocol.Status;
 import org.jspecify.annotations.Nullable;
 
-/** Told how far a fence is, on the ledger's loop: either refused, or set and later durable. */
+/**
+ * Receives the progress of a fence request, on the ledger's loop. Either {@link #refused} is called, or {@link #set}
+ * and later {@link #durable}.
+ */
 public interface FenceAnswer {
 
-    /** The ledger is not fenced by this request. */
+    /** Called if the request was rejected and did not fence the ledger. */
     void refused(Status status);
 
-    /** No normal add gets in from now on: the moment to look for what was asked (R24). {@code ledger} is good for this call only. */
+    /**
+     * Called when the ledger is fenced in memory and rejects normal adds. A fencing read must look up its entry at this
+     * point (R24). {@code ledger} is valid only during this call.
+     */
     void set(HostedLedger ledger);
 
-    /** After {@link #set}: OK once the fence is durable; only then may anything be answered (R24). */
+    /**
+     * Called after {@link #set}, with OK once the fence is durable. The response must not be sent before then (R24).
+     */
     void durable(Status status);
 
-    /** Identifies the connection of the request; see {@link LedgerGuard}. Null if it has none. */
+    /** Returns the identity of the request's connection, or null if there is none; see {@link LedgerGuard}. */
     default @Nullable Object connection() {
         return null;
     }

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests that wait together for one lookup of a ledger's metadata: those that would create the ledger on this bookie
- * (R65a), and the first adds and fences of each connection (see {@link LedgerGuard}).
+ * The requests that wait for a lookup of a ledger's metadata, and share that lookup. A lookup is needed before the
+ * ledger is created on this bookie (R65a), and for the first add or fence on each connection (see {@link LedgerGuard}).
  */
 final class FirstRequests {
     private static final Logger LOG = LoggerFactory.getLogger(FirstRequests.class);
@@ -29,17 +29,20 @@ final class FirstRequests {
         this.lookup = lookup;
     }
 
-    /** Lets an add go on once metadata confirms it, when the ledger has a key, or refuses it. */
+    /**
+     * Runs {@code action} if the metadata permits the add, and otherwise calls {@code onRefused}. The ledger has a key
+     * by the time {@code action} runs.
+     */
     void askAdd(byte[] key, boolean recovery, @Nullable Object connection, Runnable go, StatusAnswer refused) {
         ask(new Request(key, true, !recovery, connection, go, refused));
     }
 
-    /** The same for a fence. */
+    /** Like {@link #checkAdd}, but for a fence request. */
     void askFence(byte[] key, @Nullable Object connection, Runnable go, StatusAnswer refused) {
         ask(new Request(key, false, false, connection, go, refused));
     }
 
-    /** The same for a request that only needs the ledger to have a key. */
+    /** Like {@link #checkAdd}, but for a request that only requires the ledger to have a key. */
     void askOther(byte[] key, Runnable go, StatusAnswer refused) {
         ask(new Request(key, false, false, null, go, refused));
     }
@@ -63,23 +66,23 @@ final class FirstRequests {
         ArrayDeque<Request> asked = waiting;
         waiting = new ArrayDeque<>();
         if (failure != null) {
-            LOG.warn("metadata could not be asked, requests that need it are refused ledger={}", ledger.id(), failure);
+            LOG.warn("cannot read the ledger's metadata; rejecting the requests that need it ledger={}", ledger.id(), failure);
         }
         boolean known = ledger.hasKey();
         boolean reused = facts != null && ledger.compare(facts.creationToken());
         for (Request request : asked) {
-            Status verdict = failure != null ? Status.IO_ERROR : request.verdict(facts, known);
+            Status status = failure != null ? Status.IO_ERROR : request.verdict(facts, known);
             if (reused) {
                 request.go.run();
-            } else if (verdict == Status.OK && facts != null) {
+            } else if (status == Status.OK && facts != null) {
                 ledger.adopt(request.key, facts);
                 ledger.admit(request.connection, request.normalAdd, epoch);
                 request.go.run();
             } else {
-                if (verdict == Status.NO_SUCH_LEDGER || verdict == Status.UNAUTHORIZED) {
-                    LOG.warn("a request was refused after a metadata lookup ledger={} answer={}", ledger.id(), verdict);
+                if (status == Status.NO_SUCH_LEDGER || status == Status.UNAUTHORIZED) {
+                    LOG.warn("rejected a request after a metadata lookup ledger={} status={}", ledger.id(), status);
                 }
-                request.refused.done(verdict);
+                request.refused.done(status);
             }
         }
         ledger.ended();
@@ -93,20 +96,26 @@ final class FirstRequests {
             Runnable go,
             StatusAnswer refused) {
 
-        /** Decides the request. {@code known} is whether this bookie had a key for the ledger before the lookup. */
+        /**
+         * Returns OK if the request may proceed. {@code known} is whether this bookie had the ledger's key before the
+         * lookup.
+         */
         Status verdict(LedgerLookup.@Nullable Facts facts, boolean known) {
             if (facts == null) {
-                return add ? Status.FENCED : Status.NO_SUCH_LEDGER; // as for a deleted ledger (R65)
+                // A ledger without metadata is treated as deleted (R65).
+                return add ? Status.FENCED : Status.NO_SUCH_LEDGER;
             }
             if (facts.masterKey() != null && !MessageDigest.isEqual(facts.masterKey(), key)) {
                 return Status.UNAUTHORIZED;
             }
             if (normalAdd && !facts.open()) {
-                // A slow bookie may receive its copies after the writer has closed the ledger. Its own fence decides.
+                // A slow bookie may receive its copies after the writer has closed the ledger. If the bookie already
+                // knows the ledger, only its local fence can reject the add.
                 return known ? Status.OK : Status.FENCED;
             }
             if (normalAdd && !facts.here()) {
-                return Status.UNKNOWN_STATE; // its writer, if there is one, replaces us
+                // This bookie is not in the current ensemble. The error makes an active writer replace it.
+                return Status.UNKNOWN_STATE;
             }
             return Status.OK;
         }

@@ -6,18 +6,22 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 
 /**
- * One append to the journal for all groups of a frame, of any ledgers: those that follow each other there and take effect share it. Used on one loop, while
- * the frame is given out to the ledgers.
+ * Combines the add groups of one request frame into as few journal appends as possible. Accepted groups that are
+ * adjacent in the frame share one append, even if they belong to different ledgers.
+ *
+ * <p>Used on one loop, while the frame is being dispatched to the ledgers.
  */
 public final class FrameAppend {
     private static final int GROUPS_FIRST = 4;
 
-    private final ByteBuf frame; // borrowed
+    // Borrowed from the caller.
+    private final ByteBuf frame;
     private final Loop loop;
     private final DurableLog log;
     private final ExplicitLac.Queue explicitLacs;
 
-    private int from; // in the frame
+    // The byte range of the collected groups within the frame.
+    private int from;
     private int to;
     private int entries;
     private int count;
@@ -31,7 +35,9 @@ public final class FrameAppend {
         this.explicitLacs = explicitLacs;
     }
 
-    /** Adds a group of the frame, which took effect already but for {@code lac}, the last confirmed id that it tells. */
+    /**
+     * Adds a group whose entries are already in the write cache. Its LAC, {@code lac}, is applied by {@link #append}.
+     */
     void add(AddGroup group, long lac) {
         int start = group.entries().readerIndex();
         if (count > 0 && start != to) {
@@ -49,7 +55,10 @@ public final class FrameAppend {
         group.drop();
     }
 
-    /** Sends what was added to the journal; then tells those who wait for higher confirmed ids, which may take long. */
+    /**
+     * Appends the collected groups to the journal, and then raises their ledgers' LAC. The LAC comes second because
+     * completing long polls can take a while.
+     */
     public void append() {
         if (count == 0) {
             return;

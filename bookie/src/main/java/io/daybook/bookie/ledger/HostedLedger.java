@@ -20,14 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One ledger seen from its bookie: who may write, whether it is fenced, how far it is confirmed, what is here of it.
+ * The state of one ledger on this bookie: its key, fence, LAC (last add confirmed) and highest entry id.
  *
- * <p><b>Threads.</b> Everything happens on the loop that owns the ledger's id, and a bookie has one such object per ledger ({@link
- * LedgerRegistry}). Looking at the fence and putting an entry where reads see it is one step there (R15).
+ * <p><b>Threads.</b> All methods run on the loop that owns the ledger id, and {@link LedgerRegistry} ensures that there
+ * is only one instance per ledger. Checking the fence and making an entry visible to reads is therefore atomic (R15).
  *
- * <p><b>Answers.</b> Each request is answered exactly once, on that loop: adds when the entry and the ledger's key are durable (R16),
- * fences when the fence is (R24). While the ledger is being loaded, or looked up in metadata for the first time (R65a), requests wait in
- * a bounded queue. How an add goes on is in {@link Adds}; the state it goes by is here.
+ * <p><b>Responses.</b> Each request is completed exactly once, on that loop. An add is acknowledged when the entry and
+ * the ledger's key are durable (R16), and a fence request when the fence is durable (R24). Requests wait in a bounded
+ * queue while the state is loaded from the store or the metadata is looked up (R65a).
+ *
+ * <p>The add path is in {@link Adds}, and the read path in {@link Reads}.
  */
 public final class HostedLedger {
     private static final Logger LOG = LoggerFactory.getLogger(HostedLedger.class);
@@ -37,32 +39,41 @@ public final class HostedLedger {
     private final LedgerServices services;
     private final LedgerRegistry registry;
 
-    // null until somebody gave the ledger one
+    // Null until the first authorized request supplies the ledger's key.
     private @Nullable KeyRecord key;
-    // the key itself, once a request had it, which spares hashing; ledgers with the same key share the array
+    // The master key, cached after a request has matched it, to avoid hashing. Ledgers with equal keys share the array.
     private byte @Nullable [] knownKey;
-    private @Nullable DigestType digest; // of the key record
+    // The digest type from the key record.
+    private @Nullable DigestType digest;
     private boolean fenced;
     private boolean suspect;
     private boolean deleted;
-    private boolean leaving; // the copy here may be one too many, and nobody has restored entries since
+    // Whether this copy is a candidate for removal as surplus. A recovery add clears the flag.
+    private boolean leaving;
     private long lastEntry = -1;
     private long maxLac = -1;
     private DurableFact keyFact = new DurableFact(false);
     private DurableFact fenceFact = new DurableFact(false);
-    private @Nullable ExplicitLac explicitLac; // null until the first came
-    private @Nullable Set<LongPolls.Poll> polls; // null until the first wait
-    private @Nullable FirstRequests firstRequests; // null until a request came for a ledger without key
+    // Null until the first explicit LAC arrives.
+    private @Nullable ExplicitLac explicitLac;
+    // Null until the first long poll arrives.
+    private @Nullable Set<LongPolls.Poll> polls;
+    // Null until a request needs a metadata lookup.
+    private @Nullable FirstRequests firstRequests;
 
     // The connections that a lookup has admitted, and the guard's epoch at that time.
     private @Nullable Object writerConnection;
     private @Nullable Object recoveryConnection;
     private long admittedEpoch;
 
-    private @Nullable Backlog backlog = new Backlog(); // null once the ledger is loaded
-    private int pending; // steps under way that will come back to this object
-    private boolean dropped; // no longer in charge
-    private boolean used; // since the registry last looked for idle ledgers
+    // Requests that wait for the state to be loaded. Null once it is loaded.
+    private @Nullable Backlog backlog = new Backlog();
+    // The number of asynchronous operations in flight that will call back into this object.
+    private int pending;
+    // Whether this object has been removed from the registry.
+    private boolean dropped;
+    // Whether the ledger was accessed since the registry's last eviction sweep.
+    private boolean used;
 
     HostedLedger(long id, Loop loop, LedgerServices services, LedgerRegistry registry) {
         this.id = id;
@@ -78,35 +89,39 @@ public final class HostedLedger {
     // ---- reads: see Reads
 
     /**
-     * Looks for an entry; −1 is the highest id stored.
+     * Reads an entry. An {@code entryId} of -1 reads the last stored entry.
      *
-     * @param fencing whether this is the look of a fencing request: then the lack of any entry is an answer even if the ledger is suspect (R81)
+     * @param fencing whether the read is part of a fence request; a read of the last entry may then report that there
+     *     is none, even if the ledger is suspect (R81)
      */
     public void read(long entryId, boolean fencing, ReadAnswer<ByteBuf> answer) {
         registry.reads().read(this, entryId, fencing, answer);
     }
 
-    /** Looks for consecutive entries from {@code first} (0 or more); see {@link EntryStore#readBatch}. */
+    /** Reads consecutive entries, starting at {@code first} (not negative); see {@link EntryStore#readBatch}. */
     public void readBatch(long first, int countMax, long bytesMax, ReadAnswer<List<ByteBuf>> answer) {
         registry.reads().readBatch(this, first, countMax, bytesMax, answer);
     }
 
-    /** Looks for entries {@code first} (0 or more), {@code first + stride}, …; see {@link EntryStore#readRecords}. */
+    /**
+     * Reads the entries {@code first} (not negative), {@code first + stride}, and so on; see
+     * {@link EntryStore#readRecords}.
+     */
     public void readRecords(long first, int stride, int countMax, long bytesMax, ReadAnswer<StoredRecords> answer) {
         registry.reads().readRecords(this, first, stride, countMax, bytesMax, answer);
     }
 
-    /** Looks which entries are here, in ascending order. */
+    /** Lists the ids of all stored entries, in ascending order. */
     public void list(ReadAnswer<long[]> answer) {
         list(0, Long.MAX_VALUE, answer);
     }
 
-    /** As above, but only those from {@code first} to {@code last}. */
+    /** Lists the ids of the stored entries from {@code first} to {@code last}, in ascending order. */
     public void list(long first, long last, ReadAnswer<long[]> answer) {
         registry.reads().list(this, first, last, answer);
     }
 
-    /** What a peer is told of a failure inside the bookie: never an absence (R27). */
+    /** Maps an internal failure to a response status, which never says that an entry is absent (R27). */
     static Status status(Throwable failure) {
         return failure instanceof BookieException.Overloaded ? Status.BUSY : Status.IO_ERROR;
     }
@@ -117,7 +132,7 @@ public final class HostedLedger {
         return key != null;
     }
 
-    /** Whether a connection may add or fence without a lookup in metadata. */
+    /** Returns whether a connection may add or fence without a metadata lookup. */
     boolean admits(@Nullable Object connection, boolean normalAdd) {
         LedgerGuard guard = services.guard();
         if (key == null
@@ -148,19 +163,19 @@ public final class HostedLedger {
         return guard == null ? 0 : guard.epoch();
     }
 
-    /** Compares the stored ledger with the creation token in metadata, and returns whether its id is reused. */
+    /** Compares the stored creation token with the one in the metadata, and returns whether the ledger id is reused. */
     boolean compare(long metadataToken) {
         LedgerGuard guard = services.guard();
         return guard != null && key != null && guard.compare(id, key.creationToken(), metadataToken);
     }
 
-    /** Whether the stored entries belong to an earlier ledger with this id. */
+    /** Returns whether the stored entries belong to an earlier ledger with the same id. */
     private boolean reused() {
         LedgerGuard guard = services.guard();
         return guard != null && key != null && guard.isReused(id, key.creationToken());
     }
 
-    /** Whether {@code askersKey} is the ledger's, compared in constant time (R115). */
+    /** Returns whether {@code requestKey} is the ledger's master key. The comparison takes constant time (R115). */
     boolean opens(byte[] askersKey) {
         if (knownKey != null) {
             return MessageDigest.isEqual(knownKey, askersKey);
@@ -172,13 +187,13 @@ public final class HostedLedger {
         return false;
     }
 
-    /** How entries are protected; null where the ledger's metadata was not read. */
+    /** Returns the ledger's digest type, or null if it was not available from the metadata. */
     @Nullable
     DigestType digest() {
         return digest;
     }
 
-    /** Requests that wait for the first look at the ledger's metadata. */
+    /** Returns the queue of requests that wait for a metadata lookup. */
     FirstRequests firstRequests() {
         if (firstRequests == null) {
             firstRequests = new FirstRequests(this, loop, services.lookup());
@@ -186,7 +201,7 @@ public final class HostedLedger {
         return firstRequests;
     }
 
-    /** Takes the first key that may have the ledger; later ones are compared with it. */
+    /** Stores the key of the first authorized request as the ledger's key. Does nothing if there already is one. */
     void adopt(byte[] askersKey, LedgerLookup.Facts facts) {
         if (key == null) {
             key = KeyRecord.of(id, askersKey, facts.digest()).withCreationToken(facts.creationToken());
@@ -200,7 +215,7 @@ public final class HostedLedger {
         }
     }
 
-    /** Sees to it that the key is in the journal before whatever is appended next. */
+    /** Appends the key to the journal if that has not happened yet, so that it precedes the next record. */
     void appendKey() {
         KeyRecord record = key;
         if (record != null && keyFact.start()) {
@@ -208,14 +223,14 @@ public final class HostedLedger {
         }
     }
 
-    /** What to answer for a record that was appended after the key: without the key on disk it is as good as not there (R16). */
+    /** Returns the status for a completed append. A record is acknowledged only if the key is durable too (R16). */
     Status durably(@Nullable BookieException failure) {
         return failure != null ? status(failure) : keyFact.durable() ? Status.OK : Status.BUSY;
     }
 
     // ---- fence
 
-    /** Ends normal adds for good, then lets the asker look (R23 to R26). */
+    /** Fences the ledger, so that it permanently rejects normal adds, and notifies {@code callback} (R23 to R26). */
     public void fence(byte[] askersKey, FenceAnswer answer) {
         whenLoaded(() -> fenceNow(askersKey, answer), answer::refused);
     }
@@ -226,7 +241,7 @@ public final class HostedLedger {
             return;
         }
         if (reused()) {
-            // The new ledger is as good as fenced, because no add is accepted for it.
+            // The new ledger is effectively fenced, because no add is accepted for it.
             answer.set(this);
             answer.durable(Status.OK);
             return;
@@ -243,9 +258,11 @@ public final class HostedLedger {
         if (!fenced) {
             fenced = true;
             saveState();
-            LongPolls.wake(polls, Long.MAX_VALUE, PollAnswer.NO_UPDATE); // whoever waits had better look again
+            // End all long polls, so that their readers can notice the fence.
+            LongPolls.wake(polls, Long.MAX_VALUE, PollAnswer.NO_UPDATE);
         }
-        began(); // before the asker looks: this object must stay in charge
+        // Keep this object in the registry while the callback runs.
+        began();
         answer.set(this);
         appendKey();
         boolean writes = fenceFact.start();
@@ -261,7 +278,7 @@ public final class HostedLedger {
 
     // ---- deletion
 
-    /** Answers OK if something of the ledger is here that {@link #markDeleted} would end, else NO_SUCH_LEDGER. */
+    /** Responds OK if this bookie has state that {@link #markDeleted} would remove, and otherwise NO_SUCH_LEDGER. */
     public void present(StatusAnswer answer) {
         whenLoaded(
                 () -> answer.done(known() && !(deleted && keyFact.durable()) ? Status.OK : Status.NO_SUCH_LEDGER),
@@ -269,8 +286,9 @@ public final class HostedLedger {
     }
 
     /**
-     * The ledger was deleted: its entries go, and from now on adds are told that it is fenced, all else that there is no such ledger, for good (R65). Answered OK
-     * once that is durable, or NO_SUCH_LEDGER, with nothing kept, if nothing of it is here.
+     * Removes the entries of a deleted ledger. From then on, adds fail with FENCED and all other requests with
+     * NO_SUCH_LEDGER (R65). Responds OK once the deletion is durable. If this bookie has nothing of the ledger, it
+     * stores nothing and responds NO_SUCH_LEDGER.
      */
     public void markDeleted(StatusAnswer answer) {
         whenLoaded(() -> markDeletedNow(answer), answer);
@@ -296,7 +314,8 @@ public final class HostedLedger {
             fenceFact = new DurableFact(false);
             services.store().remove(id, loop);
             if (!services.lookup().asksMetadata()) {
-                saveState(); // else whoever comes is told by metadata
+                // Without metadata lookups, the bookie has to remember the deletion itself.
+                saveState();
             }
             LongPolls.wake(polls, Long.MAX_VALUE, PollAnswer.NO_UPDATE);
         }
@@ -304,7 +323,8 @@ public final class HostedLedger {
         boolean first = keyFact.start();
         keyFact.await(failure -> {
             if (failure == null && services.lookup().asksMetadata()) {
-                deleted = false; // nothing is known any more, and the number may be given again
+                // Metadata lookups reject late requests, so forget the ledger completely. Its id may be used again.
+                deleted = false;
                 keyFact = new DurableFact(false);
             }
             answer.done(failure == null ? Status.OK : status(failure));
@@ -315,13 +335,19 @@ public final class HostedLedger {
         }
     }
 
-    /** The ledger's record does not name this bookie: until {@link #dropLeaving}, it is noted whether somebody restores entries here (R68). */
+    /**
+     * Marks this copy as surplus, because the ledger's metadata does not list this bookie. A recovery add before
+     * {@link #dropSurplus} clears the mark (R68).
+     */
     public void markLeaving() {
-        // without metadata the deletion would be remembered, and the copy could not come back
+        // Without metadata lookups the removal would be permanent, and the ledger could never be copied back.
         whenLoaded(() -> leaving = known() && !deleted && services.lookup().asksMetadata(), unreadable -> {});
     }
 
-    /** Ends what is here of the ledger as {@link #markDeleted} does, but not for good; answered BUSY, with all kept, if somebody restored entries. */
+    /**
+     * Removes a surplus copy like {@link #markDeleted}, but allows the ledger to be stored here again. Responds BUSY
+     * and keeps the data if a recovery add has cleared the mark.
+     */
     public void dropLeaving(StatusAnswer answer) {
         whenLoaded(
                 () -> {
@@ -334,14 +360,15 @@ public final class HostedLedger {
                 answer);
     }
 
-    /** Somebody restores entries, and may be about to name this bookie in the ledger's record. */
+    /** Called for each recovery add, whose sender may be about to add this bookie to the ledger's metadata. */
     void restoring() {
         leaving = false;
     }
 
     /**
-     * All that should be here of the ledger is here, and it is sealed: from now on what is not found is absent (R82). The fence that may have been lost is set with
-     * the same note, so that after a crash either it or the suspicion stands.
+     * Clears the suspect flag of a closed ledger after all of its expected entries were found here. Entries that are
+     * not found are then reported as absent again (R82). The fence may have been lost, so it is set in the same state
+     * update: after a crash, the ledger is either fenced or still suspect.
      */
     void trust() {
         whenLoaded(
@@ -356,7 +383,9 @@ public final class HostedLedger {
                 unreadable -> {});
     }
 
-    /** Something of the ledger turned out to be damaged here: from now on nothing is absent for certain, until all of it is back (R84). */
+    /**
+     * Marks the ledger as suspect after damage was found. No entry is reported as absent until it is repaired (R84).
+     */
     void distrust() {
         whenLoaded(
                 () -> {
@@ -366,20 +395,21 @@ public final class HostedLedger {
                         append(
                                 DurableLog.Kind.SUSPECT,
                                 null,
-                                refused -> {}); // else the next look at its files finds it
+                                // A failed append is harmless, because the next scrub finds the damage again.
+                                refused -> {});
                     }
                 },
                 unreadable -> {});
     }
 
-    // ---- what is known
+    // ---- state
 
-    /** Highest last confirmed id known here (R30), −1 if none. */
+    /** Returns the highest LAC that this bookie knows (R30), or -1 if there is none. */
     public long maxLac() {
         return reused() ? -1 : maxLac;
     }
 
-    /** The packet of the highest explicit last confirmed id, null if none came; not to be changed. */
+    /** Returns the packet of the highest explicit LAC, or null if there is none. The array must not be modified. */
     public byte @Nullable [] lacPacket() {
         return reused() ? null : storedLacPacket();
     }
@@ -388,29 +418,32 @@ public final class HostedLedger {
         return explicitLac == null ? null : explicitLac.packet();
     }
 
-    /** Whether this bookie has anything of the ledger. */
+    /** Returns whether this bookie has any state for the ledger. */
     private boolean known() {
         return key != null || fenced || suspect || deleted || lastEntry >= 0;
     }
 
-    /** Whether entries or fences may have been lost here (R81). */
+    /** Returns whether this bookie may have lost entries or the fence of the ledger (R81). */
     boolean suspect() {
         return suspect;
     }
 
-    /** Whether requests that need the ledger are told that there is none. */
+    /** Returns whether requests must fail with NO_SUCH_LEDGER. */
     boolean absent() {
         return deleted || !known() || reused();
     }
 
-    /** Why a group must not get in at this moment, whatever its entries are; null if it may (R14). */
+    /**
+     * Returns the status with which the group must be rejected regardless of its entries, or null to accept it (R14).
+     */
     @Nullable
     Status refusal(AddGroup group) {
         if (services.gate().refuses(group.recovery, group.highPriority)) {
             return Status.READ_ONLY;
         }
         if (deleted) {
-            return Status.FENCED; // recovery adds, too (R65)
+            // This also applies to recovery adds (R65).
+            return Status.FENCED;
         }
         if (reused()) {
             return Status.UNKNOWN_STATE; // The writer replaces this bookie.
@@ -424,19 +457,19 @@ public final class HostedLedger {
         return services.log().takesEntries(loop) ? null : Status.IO_ERROR;
     }
 
-    /** Highest entry id put here, −1 if none. */
+    /** Returns the highest stored entry id, or -1 if there is none. */
     long lastEntry() {
         return lastEntry;
     }
 
-    /** An entry was put. */
+    /** Records that an entry was put into the write cache. */
     void stored(long entryId) {
         lastEntry = Math.max(lastEntry, entryId);
     }
 
-    // ---- last confirmed
+    // ---- last add confirmed
 
-    /** An entry or a packet says that {@code lac} is confirmed. */
+    /** Raises the LAC to at least {@code lac}, and completes the long polls that were waiting for that. */
     void raise(long lac) {
         if (lac > maxLac) {
             maxLac = lac;
@@ -486,7 +519,7 @@ public final class HostedLedger {
         }
     }
 
-    /** Appends the highest explicit last confirmed id for those who wait for it to be durable. */
+    /** Appends the highest explicit LAC to the journal, and acknowledges the waiting requests when it is durable. */
     void appendLac() {
         ExplicitLac highest = explicitLac;
         byte[] packet = storedLacPacket();
@@ -497,7 +530,7 @@ public final class HostedLedger {
         }
     }
 
-    // ---- life
+    // ---- persistence and life cycle
 
     private void append(DurableLog.Kind kind, byte @Nullable [] payload, DurableLog.Completion completion) {
         began();
@@ -521,7 +554,7 @@ public final class HostedLedger {
         services.store().putState(id, state, loop);
     }
 
-    /** Asks the store what is here; requests wait meanwhile. */
+    /** Loads the ledger's state from the store. Requests are queued until that completes. */
     void load() {
         pending++;
         Futures.whenDone(services.store().load(id, loop), loop, (stored, failure) -> {
@@ -530,24 +563,27 @@ public final class HostedLedger {
             backlog = null;
             pending--;
             if (broken != null) {
-                LOG.error("what is kept of a ledger cannot be read, its requests are refused ledger={}", id, failure);
-                drop(); // the next request tries again
+                LOG.error("cannot read the stored state of a ledger; rejecting its requests ledger={}", id, failure);
+                // The next request creates a new object and tries again.
+                drop();
             }
             if (asked != null
-                    && !asked.isEmpty()) { // with nobody asked yet, the request is still to come within this task
+                    && !asked.isEmpty()) {
+                        // An empty backlog means that the load completed synchronously, and the request has yet to run.
                 asked.end(broken);
                 dropIfUnknown();
             }
         });
     }
 
-    /** Takes over what the store knows; if that is damaged, the status to refuse with. */
+    /** Initializes this object from the stored state. Returns null, or an error status if that state is corrupt. */
     private @Nullable Status restore(@Nullable StoredLedger stored) {
         if (stored == null) {
             return null;
         }
         if (stored.isDeleted() && services.lookup().asksMetadata()) {
-            services.store().remove(id, loop); // as a crash left it; metadata knows
+            // A crash left this tombstone. It is not needed, because metadata lookups reject late requests.
+            services.store().remove(id, loop);
             return null;
         }
         deleted = stored.isDeleted();
@@ -578,7 +614,10 @@ public final class HostedLedger {
         return backlog == null;
     }
 
-    /** Runs {@code go} once the state is loaded, at once if it is; {@code refused} is told if it cannot be, or if too many wait. */
+    /**
+     * Runs {@code action} once the state is loaded, immediately if it already is. Calls {@code refused} instead if
+     * loading fails or too many requests are queued.
+     */
     void whenLoaded(Runnable go, StatusAnswer refused) {
         if (backlog == null) {
             go.run();
@@ -588,7 +627,7 @@ public final class HostedLedger {
         }
     }
 
-    /** Whether the object may be forgotten and made again from what is stored: nothing under way, nothing that only memory knows. */
+    /** Returns whether this object can be evicted, because no operation is in flight and all of its state is stored. */
     boolean idle() {
         return backlog == null
                 && pending == 0
@@ -599,14 +638,14 @@ public final class HostedLedger {
                 && (explicitLac == null || explicitLac.durable());
     }
 
-    /** Says whether the ledger was asked for since the last call. */
+    /** Sets the flag that records recent use, and returns its previous value. */
     boolean wasUsed(boolean from) {
         boolean was = used;
         used = from;
         return was;
     }
 
-    /** A step began that will come back to this object. */
+    /** Records the start of an asynchronous operation that will call back into this object. */
     void began() {
         pending++;
     }
@@ -616,7 +655,10 @@ public final class HostedLedger {
         dropIfUnknown();
     }
 
-    /** After each step: an object made for a ledger of which nothing is here must not stay (R117). */
+    /**
+     * Removes this object from the registry if the bookie has no state for the ledger, so that requests for unknown
+     * ledgers cannot fill the memory (R117). Called after each operation.
+     */
     void dropIfUnknown() {
         if (pending == 0 && backlog == null && !known()) {
             drop();

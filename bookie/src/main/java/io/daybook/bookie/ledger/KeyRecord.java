@@ -9,16 +9,17 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bookie keeps of a ledger's access key: enough to tell whether a request has it, not the key (R115). Also the digest type, where
- * the ledger's metadata was read. Format: docs/formats/entry.md.
+ * The stored form of a ledger's master key. It contains a hash, which is enough to verify a request, and never the key
+ * itself (R115). The format is described in docs/formats/entry.md.
  *
- * @param digest the ledger's digest type, null if nobody looked
- * @param verifier hash of ledger id and key; not to be changed
- * @param creationToken the token in the ledger's metadata; 0 if unknown
+ * @param digest the ledger's digest type, or null if it was not available from the metadata
+ * @param verifier a hash of the ledger id and the key, which must not be modified
+ * @param creationToken the creation token from the ledger's metadata, or 0 if it is unknown
  */
 public record KeyRecord(@Nullable DigestType digest, byte[] verifier, long creationToken) {
     private static final byte FORMAT = 1;
-    private static final byte FORMAT_WITH_TOKEN = 3; // 2 marks a deleted ledger
+    // The value 2 is taken by the tombstone of a deleted ledger.
+    private static final byte FORMAT_WITH_TOKEN = 3;
     private static final int VERIFIER_SIZE = 32;
     private static final int SIZE = 2 + VERIFIER_SIZE;
     private static final byte[] PREFIX = "daybook ledger key".getBytes(StandardCharsets.US_ASCII);
@@ -33,17 +34,21 @@ public record KeyRecord(@Nullable DigestType digest, byte[] verifier, long creat
         return new KeyRecord(digest, verifier, token);
     }
 
-    /** The record of {@code key}, which is only looked at. */
+    /** Creates the record for {@code key}. The key is hashed and not retained. */
     public static KeyRecord of(long ledgerId, byte[] key, @Nullable DigestType digest) {
         return new KeyRecord(digest, hash(ledgerId, key));
     }
 
-    /** Reads what {@link #encoded} wrote; throws {@link BookieException.Damaged} for anything else. */
+    /**
+     * Decodes the result of {@link #encoded}.
+     *
+     * @throws BookieException.Damaged if the bytes are not a valid record
+     */
     public static KeyRecord decode(long ledgerId, byte[] bytes) {
         boolean hasToken = bytes.length == SIZE + Long.BYTES && bytes[0] == FORMAT_WITH_TOKEN;
         if (!hasToken && (bytes.length != SIZE || bytes[0] != FORMAT)) {
             throw new BookieException.Damaged(
-                    "the key record of ledger %d is not one: %d bytes; restore this bookie from its peers"
+                    "the key record of ledger %d is malformed (%d bytes); restore this bookie from its peers"
                             .formatted(ledgerId, bytes.length),
                     null);
         }
@@ -64,7 +69,7 @@ public record KeyRecord(@Nullable DigestType digest, byte[] verifier, long creat
         return (hasToken ? bytes.putLong(creationToken) : bytes).array();
     }
 
-    /** Whether {@code key} is the ledger's, compared in constant time. */
+    /** Returns whether {@code key} is the ledger's master key. The comparison takes constant time. */
     public boolean matches(long ledgerId, byte[] key) {
         return MessageDigest.isEqual(verifier, hash(ledgerId, key));
     }
@@ -79,7 +84,7 @@ public record KeyRecord(@Nullable DigestType digest, byte[] verifier, long creat
             }
         }
         throw new BookieException.Damaged(
-                "the key record of ledger %d names digest type %d, which there is not".formatted(ledgerId, number),
+                "the key record of ledger %d has unknown digest type %d".formatted(ledgerId, number),
                 null);
     }
 

@@ -6,17 +6,19 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Keeps a stored ledger apart from a later ledger with the same id, which can exist after the metadata was restored from
- * a backup. The two have different creation tokens.
+ * Distinguishes a stored ledger from a later ledger with the same id, which can exist after the metadata was restored
+ * from a backup. The two have different creation tokens.
  *
- * <p>Before a connection may add to or fence a stored ledger, the ledger is looked up in metadata once. If the id
- * belongs to another ledger now, it is <em>reused</em>: the bookie keeps the old entries, rejects adds, and responds to
- * reads as if it had no entry, which is true of the new ledger.
+ * <p>Before a connection may add to or fence a stored ledger, the ledger's metadata is looked up once. If the id now
+ * belongs to another ledger, the id is <em>reused</em>. The bookie then keeps the old entries, rejects adds, and
+ * responds to reads as if it had no entries, which is true for the new ledger.
  *
  * <p>Thread safety: shared by all loops of a bookie.
  */
 public final class LedgerGuard {
-    /** Higher ids are chosen by applications. The id generator never gets there, so it need not skip them. */
+    /**
+     * Ids from this value on are chosen by applications. The id generator never reaches them, so they are not tracked.
+     */
     private static final long GENERATED_ID_MAX = 1L << 59;
 
     private final Runnable onNewLedger;
@@ -24,7 +26,7 @@ public final class LedgerGuard {
     private final AtomicLong highestLedger = new AtomicLong(-1);
     private final AtomicLong epoch = new AtomicLong();
 
-    /** The creation token of the stored ledger, by reused id. */
+    /** Maps each reused id to the creation token of the stored ledger. */
     private final ConcurrentMap<Long, Long> reused = new ConcurrentSkipListMap<>();
 
     private volatile boolean anyReused;
@@ -60,7 +62,7 @@ public final class LedgerGuard {
     /** Compares the creation tokens of a stored ledger and of its metadata, and returns whether the id is reused. */
     public boolean compare(long ledgerId, long storedToken, long metadataToken) {
         if (storedToken == metadataToken || storedToken == 0 || metadataToken == 0) {
-            // A newer backup may have brought the stored ledger back.
+            // The id is no longer reused if a newer backup has restored the stored ledger's metadata.
             reused.remove(ledgerId);
             return false;
         }

@@ -12,12 +12,12 @@ import io.daybook.ledger.metadata.LedgerMetadataStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks a ledger up in the cluster's metadata before this bookie makes a record of it (R65a), so that neither a late writer of a deleted
- * ledger nor a stranger creates state here (R117).
+ * Looks up a ledger's metadata before this bookie stores anything for it (R65a). This prevents a late writer of a
+ * deleted ledger, or an unauthorized client, from creating state on the bookie (R117).
  */
 public interface LedgerLookup {
 
-    /** Believes whoever comes first, as stock bookies do. */
+    /** Performs no lookups and accepts the key of the first request, as Apache BookKeeper's bookies do. */
     LedgerLookup OFF = new LedgerLookup() {
         @Override
         public Promise<@Nullable Facts> read(long ledgerId, Loop owner) {
@@ -30,30 +30,32 @@ public interface LedgerLookup {
         }
     };
 
-    /** Asks {@code ledgers} on behalf of the bookie {@code self}. Safe from any loop. */
+    /** Returns a lookup that reads from {@code ledgers} for the bookie {@code self}. It may be used from any loop. */
     static LedgerLookup in(LedgerMetadataStore ledgers, BookieId self) {
         return (ledgerId, owner) -> ledgers.readLinearizable(new LedgerId(ledgerId), owner)
                 .thenApply(record -> record == null ? null : Facts.of(record.value(), self));
     }
 
     /**
-     * One linearizable read of the ledger's record. Completes on {@code owner}, with null if there is no such ledger; fails if metadata
-     * cannot be asked.
+     * Reads the ledger's metadata linearizably. The promise completes on {@code owner}, with null if the ledger does
+     * not exist. It fails if the metadata store is unavailable.
      */
     Promise<@Nullable Facts> read(long ledgerId, Loop owner);
 
-    /** Whether deleted ledgers are told from new ones; if not, the bookie itself must remember every deletion (R65). */
+    /**
+     * Returns whether lookups really read the metadata. If not, the bookie must remember every deletion itself (R65).
+     */
     default boolean asksMetadata() {
         return true;
     }
 
     /**
-     * What the record says.
+     * The parts of a ledger's metadata that a bookie needs.
      *
-     * @param open whether the ledger's writer may still write
-     * @param here whether the last fragment names this bookie
-     * @param masterKey access key made from the record's password; null if unknown
-     * @param digest how entries are protected; null if unknown
+     * @param open whether the ledger is open, so that its writer may still add entries
+     * @param inEnsemble whether this bookie is in the ensemble of the last fragment
+     * @param masterKey the key derived from the ledger's password, or null if it is unknown
+     * @param digest the digest type, or null if it is unknown
      * @param creationToken distinguishes the ledger from others with the same id; 0 if unknown
      */
     record Facts(

@@ -9,18 +9,22 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The ledgers of one loop: at most one {@link HostedLedger} per id (R15), made at first use from what the store knows, forgotten when
- * idle. Requests that need more than their ledger, such as room that all share, begin here; the others with {@link #ledger}.
+ * Holds the {@link HostedLedger} objects of one loop, at most one per ledger id (R15). An object is loaded from the
+ * store on first use, and evicted when idle. Requests that need resources shared by the loop's ledgers, such as adds
+ * and long polls, enter through this class. Other requests use {@link #ledger}.
  *
- * <p>A ledger is forgotten only when nothing is under way on it and nothing about it is known to memory alone, so that the object made
- * next is in the same state. Used only on its loop.
+ * <p>A ledger is evicted only when no operation is in flight and all of its state is stored, so that reloading it
+ * yields the same state. That condition is why this is not a general-purpose cache.
+ *
+ * <p>Must be used only on its loop.
  */
 public final class LedgerRegistry {
     private final Loop loop;
     private final LedgerServices services;
     private final int residentMax;
 
-    // Chained, so that ids that follow each other lie side by side and yet one is removed without moving the others.
+    // A chained hash table: consecutive ids get adjacent buckets, and unlike with open addressing a removal moves
+    // nothing.
     private final Map<Long, HostedLedger> ledgers = new LinkedHashMap<>();
     private final LongPolls polls;
     private final ExplicitLac.Queue explicitLacs;
@@ -30,9 +34,11 @@ public final class LedgerRegistry {
     private byte[] lastKey = new byte[0];
 
     /**
-     * @param loop owner of all ledgers asked for here
-     * @param residentMax ledgers kept in memory before idle ones are forgotten
-     * @param pollsMax waits held at a time (R63a)
+     * Creates a registry.
+     *
+     * @param loop the loop that owns all ledgers in this registry
+     * @param residentMax the number of ledgers kept in memory before idle ones are evicted
+     * @param pollsMax the maximum number of concurrent long polls (R63a)
      */
     public LedgerRegistry(Loop loop, LedgerServices services, int residentMax, int pollsMax) {
         this.loop = loop;
@@ -45,7 +51,7 @@ public final class LedgerRegistry {
         this.sweepAt = residentMax;
     }
 
-    /** The one object of this ledger; good for the running task, not to be kept. */
+    /** Returns the object for a ledger, creating it if necessary. It may be used only within the current task. */
     public HostedLedger ledger(long ledgerId) {
         HostedLedger ledger = ledgers.get(ledgerId);
         if (ledger == null) {
@@ -60,10 +66,11 @@ public final class LedgerRegistry {
         return ledger;
     }
 
-    /** Stores entries of a ledger (R14 to R22). */
+    /** Adds entries to a ledger (R14 to R22). */
     public void add(long ledgerId, AddGroup group) {
         HostedLedger ledger = ledger(ledgerId);
-        if (ledger.loaded()) { // else as whenLoaded does, which makes objects that most adds can do without
+        if (ledger.loaded()) {
+            // Fast path: the same as whenLoaded, but without allocating lambdas.
             adds.begin(ledger, group);
             ledger.dropIfUnknown();
         } else {
@@ -71,58 +78,67 @@ public final class LedgerRegistry {
         }
     }
 
-    /** Looks into ledgers. */
+    /** Returns the read path for this loop's ledgers. */
     public Reads reads() {
         return reads;
     }
 
-    /** Lets groups that are added while {@code frame} is given out share an append; the caller keeps the frame and ends with {@link FrameAppend#append}. */
+    /**
+     * Returns an object that combines the add groups of {@code frame} into shared journal appends. The caller keeps
+     * ownership of the frame, and must call {@link FrameAppend#append} after the last group.
+     */
     public FrameAppend share(ByteBuf frame) {
         return new FrameAppend(frame, loop, services.log(), explicitLacs);
     }
 
-    /** Answers OK once everything appended from this loop so far is durable; needs no ledger, as with stock bookies. */
+    /**
+     * Responds OK once everything that this loop has appended so far is durable. As in Apache BookKeeper, the ledger
+     * need not exist.
+     */
     public void force(StatusAnswer answer) {
         services.log()
                 .barrier(loop, failure -> answer.done(failure == null ? Status.OK : HostedLedger.status(failure)));
     }
 
-    /** Makes {@code lac} known without an entry (R63b). {@code packet} is what readers will be given, not to be changed. */
+    /** Stores an explicit LAC (R63b). {@code packet} is returned to readers as it is, and must not be modified. */
     public void writeLac(long ledgerId, byte[] askersKey, long lac, byte[] packet, StatusAnswer answer) {
         ledger(ledgerId).writeLac(askersKey, lac, packet, answer, explicitLacs);
     }
 
     /**
-     * Waits until an id above {@code previousLac} is confirmed, the ledger becomes fenced, or the time has passed (R63a).
+     * Starts a long poll, which waits until the LAC exceeds {@code previousLac}, the ledger is fenced, or the timeout
+     * expires (R63a).
      *
-     * @param timeoutMillis 0 or less: no waiting
-     * @param asker whose wait it is, for {@link #abandon}
+     * @param timeoutMillis the maximum time to wait; 0 or less responds immediately
+     * @param requester identifies the connection, for {@link #abandon}
      */
     public void poll(long ledgerId, long previousLac, long timeoutMillis, Object asker, PollAnswer answer) {
         ledger(ledgerId).poll(previousLac, timeoutMillis, asker, answer, polls);
     }
 
-    /** Forgets all waits of {@code asker}, whose connection is gone (R63a). */
+    /** Cancels all long polls of {@code requester}, whose connection has closed (R63a). */
     public void abandon(Object asker) {
         polls.abandon(asker);
     }
 
-    /** A suspect ledger turned out to be whole; see {@link HostedLedger#trust}. */
+    /** Clears the suspect flag of a ledger that is complete again; see {@link HostedLedger#trust}. */
     public void trust(long ledgerId) {
         ledger(ledgerId).trust();
     }
 
-    /** Entries of a ledger are damaged on disk; see {@link HostedLedger#distrust}. */
+    /** Marks a ledger with damaged entries as suspect; see {@link HostedLedger#distrust}. */
     public void distrust(long ledgerId) {
         ledger(ledgerId).distrust();
     }
 
-    /** Ends what waits for room, so that its buffers are released; called when the loop is about to stop. */
+    /** Fails the adds that wait for space, so that their buffers are released. Called before the loop stops. */
     public void stop() {
         adds.stop();
     }
 
-    /** Forgets idle ledgers that were not asked for since the last sweep; the next sweep comes after as many again. */
+    /**
+     * Evicts the idle ledgers that were not used since the last sweep, and sets the size that triggers the next one.
+     */
     void sweep() {
         ledgers.values().removeIf(ledger -> !ledger.wasUsed(false) && ledger.idle());
         sweepAt = Math.max(residentMax, ledgers.size() + Math.max(1, residentMax / 4));
@@ -131,10 +147,13 @@ public final class LedgerRegistry {
     void drop(HostedLedger ledger) {
         HostedLedger dropped = ledgers.remove(ledger.id());
         Check.state(
-                dropped == null || dropped == ledger, "two objects were in charge of ledger %s at once", ledger.id());
+                dropped == null || dropped == ledger, "two HostedLedger objects existed for ledger %s", ledger.id());
     }
 
-    /** {@code key} itself or one that equals it: most ledgers of a process have the same, and it need be in the processor's caches once only. */
+    /**
+     * Returns the previous key array if it equals {@code key}, and otherwise {@code key}. Most ledgers have the same
+     * key, and sharing one array saves CPU cache misses.
+     */
     byte[] shared(byte[] key) {
         if (!MessageDigest.isEqual(lastKey, key)) {
             lastKey = key;

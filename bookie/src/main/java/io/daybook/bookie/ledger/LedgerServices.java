@@ -5,13 +5,13 @@ import io.daybook.bookie.EntryStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the ledgers of a bookie need from its other parts; the same for each of its loops.
+ * The components of a bookie that its ledgers depend on. All loops share one instance.
  *
- * @param store where entries live
- * @param log makes records durable
- * @param lookup asked before a ledger is kept here for the first time (R65a)
- * @param gate whether writes are taken at all
- * @param guard separates ledgers with the same id; null if the metadata is trusted never to go back
+ * @param store stores entries and ledger state
+ * @param log the journal, which makes records durable
+ * @param lookup checks the metadata before a ledger is first stored on this bookie (R65a)
+ * @param gate says whether the bookie is read-only
+ * @param guard detects reused ledger ids; null if the metadata is assumed never to be restored from a backup
  */
 public record LedgerServices(
         EntryStore store,

@@ -37,13 +37,13 @@ final class LocalCopies {
         this.result = owner.promise();
     }
 
-    /** May be called from any loop. Completes on the owner's loop; a read that fails counts as unreadable. */
+    /** Runs the check. May be called from any loop, and completes on the owner loop. A failed read yields false. */
     Promise<Boolean> allReadable() {
         readFrom(0);
         return result;
     }
 
-    /** Reads in a new task, because entries in memory are returned inside the call. */
+    /** Reads in a new task, because reads of cached entries complete synchronously and would overflow the stack. */
     private void readFrom(long from) {
         owner.execute(() -> {
             long next = nextExpected(from);

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who waits for ledgers of one loop to grow (R63a): bounded in number, and ended with the connection they came over. A wait holds a timer and a small
- * object, no thread.
+ * The long polls of one loop, which wait for a ledger's LAC (last add confirmed) to advance (R63a). Their number is
+ * bounded, and they are cancelled when their connection closes. A poll holds a timer and a small object, but no thread.
  */
 final class LongPolls {
     private final Loop loop;
@@ -28,9 +28,9 @@ final class LongPolls {
     }
 
     /**
-     * Waits until {@link Poll#end} is called, at most {@code timeoutMillis}, of which an hour counts.
+     * Parks a poll until {@link Poll#complete} is called or the timeout expires. The timeout is capped at one hour.
      *
-     * @param ofLedger all waits for {@code ledger}: this one is among them until it ends
+     * @param ledgerPolls the set of all polls for {@code ledger}, which contains this poll until it ends
      */
     void park(
             HostedLedger ledger,
@@ -39,7 +39,8 @@ final class LongPolls {
             long timeoutMillis,
             Object asker,
             PollAnswer answer) {
-        if (parked >= max || !answer.wanted()) { // its asker may have gone while the ledger was being loaded
+        if (parked >= max || !answer.wanted()) {
+            // The connection may have closed while the ledger was being loaded.
             answer.refused(Status.BUSY);
             return;
         }
@@ -51,7 +52,7 @@ final class LongPolls {
         poll.timer = loop.schedule(nanos, () -> poll.end(PollAnswer.NO_UPDATE));
     }
 
-    /** Ends those of a ledger's waits whose askers knew {@code previousLac} or less. */
+    /** Completes the polls of a ledger that are waiting for a LAC above {@code previousLac} or a lower value. */
     static void wake(@Nullable Set<Poll> ofLedger, long previousLac, long updateMillis) {
         if (ofLedger != null) {
             for (Poll poll : List.copyOf(ofLedger)) {
@@ -62,7 +63,7 @@ final class LongPolls {
         }
     }
 
-    /** Ends all waits of {@code asker}, who is gone; their makers are told so that they can let go. */
+    /** Cancels all polls of a closed connection. Their callbacks are notified, so that they can release resources. */
     void abandon(Object asker) {
         for (Poll poll : List.copyOf(byAsker.getOrDefault(asker, Set.of()))) {
             if (poll.leave()) {
@@ -76,7 +77,7 @@ final class LongPolls {
         return parked;
     }
 
-    /** One wait. */
+    /** A parked long poll. */
     final class Poll {
         private final HostedLedger ledger;
         private final Set<Poll> ofLedger;
@@ -93,7 +94,7 @@ final class LongPolls {
             this.answer = answer;
         }
 
-        /** There is something new, or the time has passed; see {@link PollAnswer#due}. */
+        /** Completes this poll after an update or a timeout; see {@link PollAnswer#due}. */
         void end(long updateMillis) {
             if (leave()) {
                 answer.due(ledger, updateMillis);
@@ -101,7 +102,7 @@ final class LongPolls {
             }
         }
 
-        /** False if it had ended. */
+        /** Unregisters this poll. Returns false if it had already ended. */
         private boolean leave() {
             if (!ofLedger.remove(this)) {
                 return false;

@@ -2,24 +2,26 @@ package io.daybook.bookie.ledger;
 
 import io.daybook.ledger.protocol.Status;
 
-/** Told how a wait for news of a ledger ended, on the ledger's loop; exactly one of its methods is called, once. */
+/**
+ * Receives the result of a long poll, on the ledger's loop. Either {@link #due} or {@link #refused} is called, once.
+ */
 public interface PollAnswer {
-    /** For {@link #due} when no update of the last confirmed id ended the wait. */
+    /** The value of {@code updateMillis} if the poll did not end because of a LAC update. */
     long NO_UPDATE = Long.MIN_VALUE;
 
     /**
-     * The wait is over: there is something newer, or it was fenced, or the time has passed.
+     * Called when the poll ends because the LAC has advanced, the ledger was fenced, or the timeout expired.
      *
-     * @param ledger good for this call only
-     * @param updateMillis wall time of the update that ended the wait, or {@link #NO_UPDATE}
+     * @param ledger the ledger, which is valid only during this call
+     * @param updateMillis the wall-clock time of the LAC update that ended the poll, or {@link #NO_UPDATE}
      */
     void due(HostedLedger ledger, long updateMillis);
 
-    /** False once nobody waits for it any more, so that no wait need begin. */
+    /** Returns false if the response is no longer needed, in which case the poll is not parked. */
     default boolean wanted() {
         return true;
     }
 
-    /** There was no wait, or it was abandoned. */
+    /** Called if the poll was rejected or cancelled. */
     void refused(Status status);
 }

@@ -3,15 +3,19 @@ package io.daybook.bookie.ledger;
 import io.daybook.ledger.protocol.Status;
 
 /**
- * Told how a look into a ledger ended, on the ledger's loop; exactly one of its methods is called, once. The ledger is good for that call only.
+ * Receives the result of a read, on the ledger's loop. Exactly one method is called, once. The ledger object is valid
+ * only during that call.
  *
- * @param <T> what is looked for
+ * @param <T> the type of the result
  */
 public interface ReadAnswer<T> {
 
-    /** At least one entry, the receiver's to release; or which entries there are. */
+    /** Called with one or more entries, which the receiver must release, or with a list of entry ids. */
     void found(HostedLedger ledger, T found);
 
-    /** NO_SUCH_LEDGER and NO_SUCH_ENTRY are certain (R27); UNKNOWN_STATE: the ledger is suspect; IO_ERROR says nothing about the entry. */
+    /**
+     * Called if nothing was read. NO_SUCH_LEDGER and NO_SUCH_ENTRY are definitive (R27). UNKNOWN_STATE means that this
+     * bookie may have lost the entry, and IO_ERROR that the entry may or may not exist.
+     */
     void failed(HostedLedger ledger, Status status);
 }

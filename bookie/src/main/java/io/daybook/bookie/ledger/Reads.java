@@ -15,7 +15,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks into the ledgers of one loop. That something is absent is said only where it is certain (R27); the state that decides it is {@link HostedLedger}'s. */
+/**
+ * The read path for the ledgers of one loop. It reports an entry as absent only if that is certain (R27), based on the
+ * state in {@link HostedLedger}. In particular, a <em>suspect</em> ledger, of which this bookie may have lost entries,
+ * yields UNKNOWN_STATE instead.
+ */
 public final class Reads {
     private static final Logger LOG = LoggerFactory.getLogger(Reads.class);
 
@@ -28,12 +32,14 @@ public final class Reads {
     }
 
     /**
-     * Looks for an entry; −1 is the highest id stored.
+     * Reads an entry. An {@code entryId} of -1 reads the last stored entry.
      *
-     * @param fencing whether this is the look of a fencing request: then the lack of any entry is an answer even if the ledger is suspect (R81)
+     * @param fencing whether the read is part of a fence request; a read of the last entry may then report that there
+     *     is none, even if the ledger is suspect (R81)
      */
     public void read(HostedLedger ledger, long entryId, boolean fencing, ReadAnswer<ByteBuf> answer) {
-        if (ledger.loaded()) { // else as whenLoaded does, which makes objects that most reads can do without
+        if (ledger.loaded()) {
+            // Fast path: the same as whenLoaded, but without allocating lambdas.
             readNow(ledger, entryId, fencing, answer);
             ledger.dropIfUnknown();
         } else {
@@ -66,7 +72,7 @@ public final class Reads {
             } else {
                 String reason = outcome instanceof ReadOutcome.Damaged damaged
                         ? damaged.reason()
-                        : failure == null ? "the index lost the last entry" : String.valueOf(failure.getMessage());
+                        : failure == null ? "the last entry is missing from the index" : String.valueOf(failure.getMessage());
                 LOG.warn("a stored entry cannot be read ({}) ledger={} entry={}", reason, ledger.id(), wanted);
                 answer.failed(ledger, unreadable(failure));
             }
@@ -74,7 +80,7 @@ public final class Reads {
         });
     }
 
-    /** Looks for consecutive entries from {@code first} (0 or more); see {@link EntryStore#readBatch}. */
+    /** Reads consecutive entries, starting at {@code first} (not negative); see {@link EntryStore#readBatch}. */
     public void readBatch(
             HostedLedger ledger, long first, int countMax, long bytesMax, ReadAnswer<List<ByteBuf>> answer) {
         readMany(
@@ -85,7 +91,10 @@ public final class Reads {
                 answer);
     }
 
-    /** Looks for entries {@code first} (0 or more), {@code first + stride}, …; see {@link EntryStore#readRecords}. */
+    /**
+     * Reads the entries {@code first} (not negative), {@code first + stride}, and so on; see
+     * {@link EntryStore#readRecords}.
+     */
     public void readRecords(
             HostedLedger ledger,
             long first,
@@ -122,11 +131,12 @@ public final class Reads {
         });
     }
 
-    /** Looks which entries from {@code first} to {@code last} are here, in ascending order. */
+    /** Lists the ids of the stored entries from {@code first} to {@code last}, in ascending order. */
     public void list(HostedLedger ledger, long first, long last, ReadAnswer<long[]> answer) {
         whenHere(ledger, answer, () -> {
             if (ledger.suspect()) {
-                answer.failed(ledger, Status.UNKNOWN_STATE); // a list also says what is absent (R81)
+                // A list would imply that all other entries are absent, which is not certain (R81).
+                answer.failed(ledger, Status.UNKNOWN_STATE);
                 return;
             }
             ledger.began();
@@ -141,7 +151,7 @@ public final class Reads {
         });
     }
 
-    /** Lets somebody look once the ledger is loaded, if there is one. */
+    /** Runs {@code action} once the ledger is loaded, or fails the read if the ledger does not exist. */
     private void whenHere(HostedLedger ledger, ReadAnswer<?> answer, Runnable look) {
         ledger.whenLoaded(
                 () -> {
@@ -155,10 +165,13 @@ public final class Reads {
     }
 
     private Status noSuchEntry(HostedLedger ledger) {
-        return ledger.suspect() ? Status.UNKNOWN_STATE : Status.NO_SUCH_ENTRY; // R81
+        // The missing entry of a suspect ledger may have been lost, so it must not be reported as absent (R81).
+        return ledger.suspect() ? Status.UNKNOWN_STATE : Status.NO_SUCH_ENTRY;
     }
 
-    /** A store that is too busy says nothing; bytes that cannot be read are damage, which is never called an absence (R27, R29). */
+    /**
+     * Returns BUSY if the store is overloaded, and otherwise IO_ERROR. Damage is never reported as absence (R27, R29).
+     */
     private static Status unreadable(@Nullable Throwable failure) {
         return failure == null ? Status.IO_ERROR : HostedLedger.status(failure);
     }

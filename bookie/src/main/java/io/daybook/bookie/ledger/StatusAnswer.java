@@ -2,7 +2,7 @@ package io.daybook.bookie.ledger;
 
 import io.daybook.ledger.protocol.Status;
 
-/** Told how something ended, once, on the ledger's loop. */
+/** Receives the result of a request. It is called once, on the ledger's loop. */
 @FunctionalInterface
 public interface StatusAnswer {
     void done(Status status);

@@ -16,18 +16,25 @@ import io.daybook.ledger.metadata.LedgerMetadataStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After a loss: marks every ledger as suspect that this bookie may have held something of, before anybody is served (R79, R80).
+ * Runs at startup after a data loss, and marks every ledger that this bookie may have stored as suspect, before any
+ * request is served (R79, R80). The bookie never reports an entry of a suspect ledger as absent. It also rejects normal
+ * adds to it, which substitutes for a fence that may have been lost.
  *
- * <p>All ledgers are listed, and the record of each is read, a bounded number at a time. Those that name this bookie in any fragment are marked in the store
- * and in the journal, and so are those in recovery, whomever they name: a recovery that replaces a bookie has copies acknowledged by the new one long
- * before it seals a record that names it (X10), and what was lost of them would be said to be absent. So are those of which
- * something is left here though their records name others now: a writer that was fenced may still know this bookie. The mark stands for the fence that may be
- * lost, too: it refuses every normal add.
+ * <p>The scan lists all ledgers, and reads their metadata with bounded parallelism. A ledger is marked, in the store
+ * and in the journal, in these cases:
  *
- * <p>The list is complete or the scan fails, and then it has to be done again; what it marked stays marked. All that is read is as new as the scan:
- * the list is, and so is what the same session reads after it; a scan during which the session changed begins anew.
+ * <ul>
+ *   <li>This bookie is in the ensemble of any fragment.
+ *   <li>The ledger is in recovery, whatever its ensembles are. A recovery that replaces a bookie writes entries to the
+ *       new bookie long before it adds that bookie to the metadata (X10).
+ *   <li>This bookie still has data of the ledger, even though the metadata no longer lists it. A fenced writer may
+ *       still send adds here.
+ * </ul>
  *
- * <p><b>Threads.</b> Belongs to one loop; marks are made on the loops that own the ledgers.
+ * <p>If the scan fails it must be repeated, and existing marks stay. The list and all later reads in the same metadata
+ * session are at least as recent as the start of the scan. If the session changes, the scan restarts.
+ *
+ * <p>Thread safety: belongs to one loop. Each ledger is marked on the loop that owns it.
  */
 public final class SuspectScan {
     private static final int UNDER_WAY_MAX = 64;
@@ -58,7 +65,7 @@ public final class SuspectScan {
         this.result = loop.promise();
     }
 
-    /** Runs on {@code loop} and completes there, with the number of ledgers marked, once all marks are durable. */
+    /** Runs the scan on {@code loop}. Completes there with the number of marked ledgers, once all marks are durable. */
     public static Promise<Integer> run(
             LedgerMetadataStore metadata, BookieId self, EntryStore store, DurableLog log, Loops owners, Loop loop) {
         SuspectScan scan = new SuspectScan(metadata, self, store, log, owners, loop);
@@ -90,7 +97,8 @@ public final class SuspectScan {
                 if (failure != null) {
                     fail(failure);
                 } else if (record == null) {
-                    done(); // deleted meanwhile, and a deleted ledger needs no certain answers
+                    // The ledger was deleted in the meantime, so it needs no mark.
+                    done();
                 } else {
                     boolean concerned = concerns(record.value());
                     owners.of(id).execute(() -> mark(id, concerned, owners.of(id)));
@@ -112,7 +120,10 @@ public final class SuspectScan {
                         .anyMatch(fragment -> fragment.bookies().contains(self));
     }
 
-    /** Of what was lost as a whole, not even the key is left: then metadata is asked before anything is taken (R65a). */
+    /**
+     * Returns whether any state of the ledger is stored. If even the key was lost, no mark is needed, because the next
+     * add triggers a metadata lookup (R65a).
+     */
     private static boolean isHere(@Nullable StoredLedger known) {
         return known != null && (known.masterKey() != null || known.fenced() || known.lastEntry() >= 0);
     }
@@ -149,6 +160,6 @@ public final class SuspectScan {
 
     private void fail(@Nullable Throwable failure) {
         result.completeExceptionally(
-                failure == null ? new IllegalStateException("a list of ledgers came without any") : failure);
+                failure == null ? new IllegalStateException("listing the ledgers returned neither a result nor a failure") : failure);
     }
 }

@@ -1,10 +1,10 @@
 package io.daybook.bookie.ledger;
 
-/** Whether the bookie takes writes at all. Read on every ledger's loop, set by whoever watches the disks or the operator. */
+/** The bookie's read-only flag. It is set by the disk monitor or by an operator, and read on every ledger loop. */
 public final class WriteGate {
     private volatile boolean readOnly;
 
-    /** While true, only recovery adds of high priority pass (R14). */
+    /** Sets the flag. A read-only bookie accepts only high-priority recovery adds (R14). */
     public void readOnly(boolean on) {
         readOnly = on;
     }

@@ -1,10 +1,12 @@
 /**
- * One ledger as its bookie sees it: who may write to it, how far it is confirmed, and who waits for it to grow.
+ * Per-ledger state and request handling on a bookie: adds, reads, fencing, the LAC (last add confirmed) and long polls.
  *
- * <p>Read {@link io.daybook.bookie.ledger.HostedLedger}, then {@link io.daybook.bookie.ledger.LedgerRegistry}, which makes sure that
- * there is one such object per ledger. Everything about a ledger happens on the loop that owns its id, so that looking at the fence and
- * storing an entry are one step (R15); nothing here holds a thread or a lock. Durability is {@link io.daybook.bookie.DurableLog}'s
- * business, keeping entries {@link io.daybook.bookie.EntryStore}'s; sockets and frames are not known here.
+ * <p>Start with {@link io.daybook.bookie.ledger.HostedLedger}. {@link io.daybook.bookie.ledger.LedgerRegistry} ensures
+ * that there is one such object per ledger. All work on a ledger runs on the loop that owns its id, so checking the
+ * fence and storing an entry is atomic without locks (R15).
+ *
+ * <p>{@link io.daybook.bookie.DurableLog} provides durability, and {@link io.daybook.bookie.EntryStore} stores the
+ * entries. This package does not depend on networking.
  */
 @NullMarked
 package io.daybook.bookie.ledger;

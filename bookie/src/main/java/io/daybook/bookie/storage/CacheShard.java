@@ -15,10 +15,11 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one owner loop has of the store: the write cache in use, the one being flushed, and reads. All calls come from the owner loop.
+ * The part of the entry store that belongs to one owner loop (a loop that owns ledgers): the active write cache, the
+ * write cache being flushed, and the read cache. All methods must be called on that loop.
  *
- * <p>A cache that a flush rotates out stays readable until its entries are in files and index; so an entry is always somewhere, and a
- * look-up in this order (caches, then index) cannot miss it.
+ * <p>A write cache stays readable until its entries are in the entry logs and the index. A lookup that checks the
+ * caches first and the index second therefore cannot miss an entry.
  */
 final class CacheShard {
     private final Loop loop;
@@ -35,7 +36,8 @@ final class CacheShard {
     private boolean flushAsked;
     private boolean flushPressed;
     private boolean closed;
-    private long epoch; // caches dropped so far
+    // The number of write caches that have been flushed and dropped.
+    private long epoch;
 
     CacheShard(
             Loop loop,
@@ -86,7 +88,7 @@ final class CacheShard {
         written(first);
     }
 
-    /** Drops what the read cache has of a ledger. */
+    /** Removes a ledger's entries from the read cache. */
     void evict(long ledgerId) {
         reads.cache().forget(ledgerId);
     }
@@ -99,7 +101,8 @@ final class CacheShard {
         if (active.bytes() >= pool.bytesMax() / 2) {
             askForFlush();
         } else if (!flushPressed
-                && active.bytes() >= pool.bytesMax() / 8) { // a quarter of what the one being flushed had
+                && active.bytes() >= pool.bytesMax() / 8) {
+                    // The active cache has reached a quarter of the size that triggers a flush.
             flushPressed = true;
             flusher.speedUp();
         }
@@ -112,7 +115,9 @@ final class CacheShard {
         }
     }
 
-    /** Freezes the cache in use and starts another; null if it is empty. */
+    /**
+     * Freezes the active cache for flushing and starts a new one. Returns the frozen cache, or null if it was empty.
+     */
     @Nullable
     WriteCache rotate() {
         flushAsked = false;
@@ -120,13 +125,13 @@ final class CacheShard {
         if (active.isEmpty()) {
             return null;
         }
-        Check.state(flushing == null, "a write cache was to be flushed before the other one was done");
+        Check.state(flushing == null, "a write cache was rotated before the previous one was flushed");
         flushing = active;
         active = new WriteCache(pool);
         return flushing;
     }
 
-    /** What was rotated out is in files and index. */
+    /** Drops the frozen cache, after its entries have been written to the entry logs and the index. */
     void flushed() {
         if (flushing != null) {
             flushing.recycle();
@@ -138,20 +143,20 @@ final class CacheShard {
 
     // ---- reading
 
-    /** Reads a ledger's entries from files, past all caches. */
+    /** Returns the reader for a ledger, which reads from the entry logs and bypasses all caches. */
     EntryReader reader(long ledgerId) {
         return readers.apply(ledgerId);
     }
 
-    /** Changes whenever a write cache is dropped. */
+    /** Returns a counter that changes whenever a write cache is dropped. */
     long epoch() {
         return epoch;
     }
 
-    /** The answer where no trace of an entry is found: absence, unless files were lost (R27). */
+    /** Returns the outcome for an entry that was not found: missing, or damaged if files may have been lost (R27). */
     ReadOutcome absence() {
         return suspect.getAsBoolean()
-                ? new ReadOutcome.Damaged("entry-log files of this bookie are lost or damaged, so that nobody knows")
+                ? new ReadOutcome.Damaged("entry-log files of this bookie are lost or damaged, and may have held the entry")
                 : ReadOutcome.MISSING;
     }
 
@@ -168,7 +173,7 @@ final class CacheShard {
         return forgotten(ledgerId) ? null : reads.cached(ledgerId, entryId);
     }
 
-    /** Gives an entry to {@code read} if a write cache has it. */
+    /** Passes an entry to {@code read} if it is in a write cache, and returns whether it was. */
     boolean giveWritten(long ledgerId, long entryId, RecordRead read) {
         boolean given = active.give(ledgerId, entryId, read)
                 || (!forgets(active, ledgerId) && flushing != null && flushing.give(ledgerId, entryId, read));
@@ -178,13 +183,16 @@ final class CacheShard {
         return given;
     }
 
-    /** What was fetched with an entry in it, or null; valid until the caller returns. Entries of it that a write cache has too count there. */
+    /**
+     * Returns the block in the read cache that contains an entry, or null. The block is valid only until the caller
+     * returns. If a write cache also has an entry of the block, the write cache's copy takes precedence.
+     */
     @Nullable
     FetchedBlock block(long ledgerId, long entryId, boolean ahead) {
         return forgotten(ledgerId) ? null : reads.block(ledgerId, entryId, ahead);
     }
 
-    /** Fetches records from {@code entryId} to at most {@code lastWanted}, of which no memory has the first. */
+    /** Reads records from disk, from {@code entryId}, which is in no cache, up to at most {@code lastWanted}. */
     void fetchRecords(
             long ledgerId,
             long entryId,
@@ -199,7 +207,7 @@ final class CacheShard {
         }
     }
 
-    /** Reads an entry; {@code result} is complete at once if it is in memory. */
+    /** Reads an entry. {@code result} is completed synchronously if the entry is cached. */
     void read(long ledgerId, long entryId, Promise<ReadOutcome> result) {
         ByteBuf body = cached(ledgerId, entryId);
         if (body != null) {
@@ -211,7 +219,10 @@ final class CacheShard {
         }
     }
 
-    /** The last id up to which no write cache has an entry from {@code entryId} on: so far the files have the newest copies. */
+    /**
+     * Returns the id just before the next entry, at or after {@code entryId}, that is in a write cache. Up to that id,
+     * the copies on disk are current.
+     */
     long lastUnwritten(long ledgerId, long entryId) {
         long last = gapEnd(active, ledgerId, entryId);
         return flushing == null ? last : Math.min(last, gapEnd(flushing, ledgerId, entryId));
@@ -222,7 +233,7 @@ final class CacheShard {
         return ledger == null ? Long.MAX_VALUE : ledger.gapEnd(entryId);
     }
 
-    /** True if an entry is in a write cache. */
+    /** Returns whether an entry is in a write cache. */
     boolean holds(long ledgerId, long entryId) {
         return holds(active, ledgerId, entryId) || (flushing != null && holds(flushing, ledgerId, entryId));
     }
@@ -232,22 +243,22 @@ final class CacheShard {
         return ledger != null && ledger.find(entryId) >= 0;
     }
 
-    /** True if a write cache has anything to say of a ledger. */
+    /** Returns whether a write cache has entries or state of a ledger. */
     boolean mentions(long ledgerId) {
         return active.find(ledgerId) != null || (flushing != null && flushing.find(ledgerId) != null);
     }
 
-    /** True when so much waits to be flushed that nothing should be added which can wait. */
+    /** Returns whether the active cache is so full that background work should not add to it. */
     boolean crowded() {
         return active.bytes() >= pool.bytesMax() / 4;
     }
 
-    /** True if a write cache says that the ledger was deleted. */
+    /** Returns whether a write cache records a deletion of the ledger. */
     boolean forgotten(long ledgerId) {
         return forgets(active, ledgerId) || (flushing != null && forgets(flushing, ledgerId));
     }
 
-    /** Ids of all ledgers for which {@link #forgotten} is true. */
+    /** Returns the ids of all ledgers for which {@link #hasDeletion} is true. */
     long[] forgottenLedgers() {
         return Arrays.stream(flushing == null ? new WriteCache[] {active} : new WriteCache[] {flushing, active})
                 .flatMapToLong(cache -> Arrays.stream(cache.ledgerIds()).filter(ledgerId -> forgets(cache, ledgerId)))
@@ -261,7 +272,10 @@ final class CacheShard {
 
     // ---- ledgers
 
-    /** Completes {@code result} with what is known of a ledger, null if nothing is. */
+    /**
+     * Completes {@code result} with the ledger's state from the index and the write caches, or with null if it has
+     * none.
+     */
     void load(long ledgerId, Promise<@Nullable StoredLedger> result) {
         if (forgotten(ledgerId)) {
             result.complete(state(ledgerId, null));
@@ -270,7 +284,9 @@ final class CacheShard {
         long asked = epoch;
         Futures.whenDone(readers.apply(ledgerId).ledger(ledgerId, loop), loop, (stored, failure) -> {
             if (asked != epoch) {
-                load(ledgerId, result); // the answer may lack what was in a cache then, and the cache is gone
+                // A write cache was dropped during the lookup, and the index may have been read before it had that
+                // state.
+                load(ledgerId, result);
             } else if (failure != null) {
                 result.completeExceptionally(failure);
             } else {
@@ -287,12 +303,16 @@ final class CacheShard {
         }
         all = all.withoutForgotten();
         if (suspect.getAsBoolean()) {
-            all = all.then(LedgerNote.suspect(ledgerId)); // absence proves nothing here (R81)
+            // Files may have been lost, so every ledger is suspect (R81).
+            all = all.then(LedgerNote.suspect(ledgerId));
         }
         return all.isEmpty() ? null : all.state();
     }
 
-    /** Completes {@code result} with the ids of all entries from {@code first} to {@code last}, null if nothing is known of the ledger. */
+    /**
+     * Completes {@code result} with the ids of the entries from {@code first} to {@code last}, or with null if the
+     * ledger is unknown.
+     */
     void entries(long ledgerId, long first, long last, Promise<long @Nullable []> result) {
         long asked = epoch;
         Futures.whenDone(readers.apply(ledgerId).entries(ledgerId, first, last, loop), loop, (stored, failure) -> {
@@ -345,9 +365,9 @@ final class CacheShard {
         return ascending ? all : Arrays.stream(all).sorted().distinct().toArray();
     }
 
-    // ---- the end
+    // ---- metrics and life cycle
 
-    /** {@code bytes} were put here by compaction. */
+    /** Records that compaction has copied {@code bytes} into the write cache. */
     void copied(long bytes) {
         metrics.copied.add(bytes);
     }
@@ -356,7 +376,7 @@ final class CacheShard {
         return closed;
     }
 
-    /** Memory that caches take: what the configuration bounds. */
+    /** Returns the memory used by the caches in bytes, which the configuration limits. */
     long bytes() {
         return pool.taken() + reads.cache().bytes();
     }

@@ -3,14 +3,15 @@ package io.daybook.bookie.storage;
 import io.daybook.base.exec.Loop;
 import java.util.concurrent.CompletionStage;
 
-/** What a flush needs of the journal. */
+/** The checkpoint interface of the journal, which a flush uses to release the records that it has written. */
 @FunctionalInterface
 public interface CheckpointedLog {
 
     /**
-     * Takes note of how far the log is written: everything before that was put into the store earlier. Safe from any loop.
+     * Returns a checkpoint at the current end of the log. All records before it have already been put into the store.
+     * May be called from any loop.
      *
-     * @return to be released when all of it is in synced files
+     * @return the checkpoint, to be released once those records are in synced entry logs
      */
     Checkpoint checkpoint();
 
@@ -18,7 +19,10 @@ public interface CheckpointedLog {
     @FunctionalInterface
     interface Checkpoint {
 
-        /** The log may drop what is before this position (R37). Asked on {@code caller}; completes there when that is noted durably. */
+        /**
+         * Allows the log to discard the records before this position (R37). Must be called on {@code caller}, and
+         * completes there once the release is durable.
+         */
         CompletionStage<Void> release(Loop caller);
     }
 }

@@ -6,10 +6,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
- * The memory of one loop's write caches: chunks of direct memory, and a budget in bytes that also counts what the caches keep on the heap. One loop only.
+ * The memory pool of one loop's write caches. It provides chunks of direct memory, and enforces a byte budget that also
+ * covers the caches' heap usage. Not thread-safe.
  *
- * <p>All chunks have one size and are used again, since only the collector frees them, and that seldom runs in a bookie that takes large entries. Only what one
- * entry took beyond the whole budget is left to it.
+ * <p>All chunks have the same size and are reused, because only the garbage collector frees direct memory, and it
+ * rarely runs in a bookie that receives large entries. Only chunks beyond the budget, which a single oversized entry
+ * can require, are left to the garbage collector.
  */
 final class ChunkPool {
     private static final int CHUNK_BYTES_MAX = 1 << 20;
@@ -18,7 +20,8 @@ final class ChunkPool {
     private final long bytesMax;
     private final int chunkBytes;
     private final ArrayDeque<ByteBuf> free = new ArrayDeque<>();
-    private int inUse; // chunks
+    // The number of chunks in use.
+    private int inUse;
     private long heapBytes;
 
     ChunkPool(long bytesMax) {
@@ -35,23 +38,28 @@ final class ChunkPool {
         return chunkBytes;
     }
 
-    /** Bytes in use. */
+    /** Returns the number of bytes in use, including heap memory. */
     long taken() {
         return (long) inUse * chunkBytes + heapBytes;
     }
 
-    /** True if nothing more may be taken. */
+    /** Returns whether the budget is exhausted. */
     boolean full() {
         return taken() >= bytesMax;
     }
 
-    /** Whether the budget allows chunks for so many more bytes. Anything fits while no chunk is in use. */
+    /**
+     * Returns whether the budget allows chunks for {@code bytes} more bytes. Any size fits while no chunk is in use.
+     */
     boolean hasRoom(int bytes) {
         long chunks = (bytes + chunkBytes - 1L) / chunkBytes;
         return inUse == 0 || taken() + chunks * chunkBytes <= bytesMax;
     }
 
-    /** A chunk, for which there is {@link #hasRoom room}. It is never released, but given back. */
+    /**
+     * Returns a chunk, after the caller has checked {@link #hasSpace}. It must be passed to {@link #recycle}, not
+     * released.
+     */
     ByteBuf take() {
         inUse++;
         return free.isEmpty() ? Unpooled.wrappedBuffer(ByteBuffer.allocateDirect(chunkBytes)) : free.pop();
@@ -64,7 +72,7 @@ final class ChunkPool {
         }
     }
 
-    /** Counts memory on the heap; never refuses. */
+    /** Charges heap memory to the budget, even if that exceeds the budget. */
     void takeHeap(long bytes) {
         heapBytes += bytes;
     }

@@ -30,46 +30,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the room of deleted ledgers (R69): entry-log files of which little is needed any more are emptied and deleted.
+ * Reclaims the disk space of deleted ledgers by compacting entry logs that have little live data (R69). It selects
+ * files without live entries, files that are mostly dead, and {@link SmallFiles}, to limit the number of files.
  *
- * <p>A file is emptied by putting what it still has into the write caches again ({@link CopyForward}), from where the next flush takes it to a new file. Then
- * the index must say that nothing in the old file counts; its rows go, the manifest lists it no longer, and it is deleted. In this order, so that a crash at any
- * step leaves every entry in a listed file. Files that cannot be read stay, and hold up no others; those that are gone with their disk are forgotten once all
- * their ledgers are deleted.
+ * <p>A file is compacted by copying its live entries into the write caches ({@link CopyForward}), from where the next
+ * flush writes them to a new file. Once the index confirms that the old file has no current entries, its index rows are
+ * removed, it is removed from the manifest, and it is deleted. With this order, every entry is in a listed file after a
+ * crash at any step. Unreadable files are skipped. Files that were lost with their disk are removed from the manifest
+ * once all of their ledgers are deleted.
  *
- * <p>On a full disk none of this can be written. Then files that hold nothing but deleted ledgers are deleted first, and the rest is done once there is room; a crash
- * in between leaves a listed file missing that nobody needs.
+ * <p>On a full disk, none of these updates can be written. Files that contain only deleted ledgers are then deleted
+ * first, and the index and manifest are updated once there is space. A crash in between leaves a listed file missing,
+ * but none of its data is needed.
  *
- * <p>Which files: those without any live entry, those that are mostly dead, and, so that they do not become too many, {@link SmallFiles}.
- *
- * <p><b>Threads.</b> Belongs to the flush loop.
+ * <p>Thread safety: belongs to the flush loop.
  */
 final class Compaction {
     private static final Logger log = LoggerFactory.getLogger(Compaction.class);
 
-    /** A file is emptied when its live entries take less than this share, in percent: then copying costs a quarter of what it frees. */
+    /**
+     * A file is compacted if at most this percentage of it is live. Copying then costs a quarter of the space freed.
+     */
     private static final int LIVE_MAX = 20;
 
-    private static final int LIVE_MAX_HURRIED = 80; // when room is short
-    private static final int LEDGERS_AT_ONCE = 1000; // then others may have the loop
-    private static final int EMPTIED_MAX = 16; // files whose contents are in memory
-    private static final long REST_MAX_NANOS = 250_000_000; // the work before may have been a wait for a flush
+    // The threshold that applies when disk space is low.
+    private static final int LIVE_MAX_HURRIED = 80;
+    // After this many ledgers, compaction yields to other tasks of the loop.
+    private static final int LEDGERS_AT_ONCE = 1000;
+    // The maximum number of compacted files whose tables of contents are held in memory.
+    private static final int EMPTIED_MAX = 16;
+    // Caps the pause between files, because the measured work time may include waiting for a flush.
+    private static final long REST_MAX_NANOS = 250_000_000;
 
     private final Loop loop;
     private final EntryLog entryLog;
     private final EntryIndex index;
     private final Flusher flusher;
     private final List<CacheShard> shards;
-    private final LongFunction<CacheShard> shardOf; // by ledger
+    // Returns the shard of a ledger.
+    private final LongFunction<CacheShard> shardOf;
     private final List<EntryReader> readers;
     private final StorageMetrics metrics;
     private final SmallFiles smallFiles = new SmallFiles();
-    private final TreeSet<Long> unreadable = new TreeSet<>(); // files already complained about
+    // Files for which a warning has already been logged.
+    private final TreeSet<Long> unreadable = new TreeSet<>();
 
-    private final Map<Long, FileContents> deleted = new TreeMap<>(); // files that are listed still, without their runs
+    // The notes of files that were deleted on a full disk, but are still in the manifest.
+    private final Map<Long, FileContents> deleted = new TreeMap<>();
 
     private @Nullable Round running;
-    private boolean full; // the round before found no room to write
+    // Whether the previous round failed because the disk was full.
+    private boolean full;
     private boolean closed;
 
     Compaction(
@@ -92,9 +103,11 @@ final class Compaction {
     }
 
     /**
-     * Empties and deletes what is worth it, and completes with the bytes freed; a second call joins the first.
+     * Runs a round of compaction, and completes with the number of bytes freed. If a round is running, joins that
+     * round.
      *
-     * @param hurried whether room is short: then it also empties files that are mostly alive, and does not give way to others
+     * @param urgent whether disk space is low; compaction then includes files with more live data, and does not yield
+     *     to other work
      */
     Promise<Long> run(boolean hurried) {
         Round round = running;
@@ -113,12 +126,13 @@ final class Compaction {
         }
         if (hurried && !round.hurried) {
             round.hurried = true;
-            flusher.request(); // it may be waiting for one
+            // The round may be waiting for a flush.
+            flusher.request();
         }
         return round.freed;
     }
 
-    /** Lets the round that is under way look at no further file. */
+    /** Makes the current round finish without starting on another file. */
     void suspend() {
         if (running != null) {
             running.files.clear();
@@ -126,19 +140,19 @@ final class Compaction {
         }
     }
 
-    /** Ends the round that is under way before its next step; the index may be closed then. */
+    /** Stops the current round before its next step, so that the index can be closed. */
     void close() {
         closed = true;
     }
 
-    /** Deletes files that were emptied before and stayed, as after a crash. */
+    /** Deletes the files that were retired in the index but not yet removed, for example because of a crash. */
     static CompletionStage<Void> dropRetired(EntryLog entryLog, EntryIndex index) {
         TreeSet<Long> retired = new TreeSet<>();
         Arrays.stream(index.retired()).forEach(retired::add);
         return entryLog.drop(retired).thenRun(() -> retired.forEach(file -> index.dropped(file, List.of())));
     }
 
-    /** A file whose turn it is, and where its entries are by ledger. */
+    /** A file that is being compacted, with its runs grouped by ledger. */
     private record Emptying(FileContents contents, List<LedgerNote> notes, Map<Long, List<EntryRun>> runs) {
         static Emptying of(FileContents contents) {
             Map<Long, List<EntryRun>> runs = new TreeMap<>();
@@ -147,7 +161,7 @@ final class Compaction {
                             .add(run));
             Map<Long, LedgerNote> notes = new TreeMap<>();
             contents.notes().forEach(note -> notes.put(note.ledgerId(), note));
-            // A ledger that began in the file before has its note there.
+            // If a flush split a ledger across files, its note is only in the first one.
             runs.keySet().forEach(ledger -> notes.putIfAbsent(ledger, LedgerNote.nothing(ledger)));
             return new Emptying(contents, List.copyOf(notes.values()), runs);
         }
@@ -157,16 +171,19 @@ final class Compaction {
         }
     }
 
-    /** One pass over the files that were worth it when it began. */
+    /** One round of compaction, over the files that were selected when it started. */
     private final class Round {
         private final Promise<Long> freed = loop.promise();
         private final ArrayDeque<ListedFile> files = new ArrayDeque<>();
-        private final List<FileContents> emptied = new ArrayList<>(); // but for what the next flush writes
+        // Files whose live entries have been copied, but perhaps not yet flushed.
+        private final List<FileContents> emptied = new ArrayList<>();
 
         private boolean hurried;
-        private boolean copied; // since the last flush
+        // Whether anything was copied since the last flush.
+        private boolean copied;
         private long bytes;
-        private long restedNanos = loop.clock().nanos(); // when it last went on to a file
+        // When work on the current file started.
+        private long restedNanos = loop.clock().nanos();
 
         Round(boolean hurried) {
             this.hurried = hurried;
@@ -190,16 +207,16 @@ final class Compaction {
             });
         }
 
-        /** Deletes what nobody needs before anything is written of it. */
+        /** Frees space on a full disk by deleting dead files before the index and manifest are updated. */
         private void makeRoom() {
-            then(forgotten(), ledgers -> {
+            then(findUnflushedDeletions(), ledgers -> {
                 files.addAll(dead(ledgers));
                 deleteFirst(ledgers);
             });
         }
 
-        /** Ledgers whose deletion is in the write caches only. */
-        private CompletionStage<Set<Long>> forgotten() {
+        /** Collects the ledgers whose deletion is recorded only in the write caches so far. */
+        private CompletionStage<Set<Long>> findUnflushedDeletions() {
             Set<Long> all = new TreeSet<>();
             CompletionStage<Void> done = loop.completed(null);
             for (CacheShard shard : shards) {
@@ -213,7 +230,9 @@ final class Compaction {
             return done.thenApply(asked -> all);
         }
 
-        /** Files that have no entry of a ledger that is neither deleted nor one of {@code forgotten}. */
+        /**
+         * Returns the files whose entries all belong to deleted ledgers, including those in {@code unflushedDeletions}.
+         */
         private List<ListedFile> dead(Set<Long> forgotten) {
             Map<Long, Long> going = new TreeMap<>();
             forgotten.forEach(ledgerId -> index.addUses(ledgerId, going));
@@ -235,10 +254,12 @@ final class Compaction {
             ListedFile file = files.poll();
             if (file == null) {
                 flusher.request();
-                freed.complete(bytes); // these are counted when they are noted
+                // The deleted files are counted later, when they are removed from the manifest.
+                freed.complete(bytes);
                 return;
             }
-            // in a task of its own: the disk answers at once, and there may be thousands
+            // Continue in a new task: disk operations complete synchronously, and thousands of files would overflow the
+            // stack.
             Runnable next = () -> loop.execute(() -> guarded(() -> deleteFirst(forgotten)));
             then(contents(file), contents -> {
                 if (contents.complete() && contents.notes().stream().allMatch(note -> isGone(note, file, forgotten))) {
@@ -249,14 +270,17 @@ final class Compaction {
             });
         }
 
-        /** Never fails: a file that stays must not hold up the others. */
+        /**
+         * Deletes a file without updating the manifest. A failure is only logged, so that it does not block other
+         * files.
+         */
         private CompletionStage<Void> deleteUnnoted(FileContents contents) {
             long file = contents.file();
             return entryLog.deleteListed(file).handle((gone, failure) -> {
                 if (failure != null) {
                     noteKept(file, String.valueOf(Futures.cause(failure).getMessage()));
                 } else {
-                    log.info("entry-log file {} had deleted ledgers only and is deleted: a disk is full", file);
+                    log.info("deleted entry-log file {} because a disk is full; it contained only deleted ledgers", file);
                     deleted.put(file, new FileContents(file, true, contents.notes(), List.of()));
                     readers.forEach(reader -> reader.forget(file));
                 }
@@ -264,19 +288,28 @@ final class Compaction {
             });
         }
 
-        /** One that cannot be opened may be so for want of a right or a descriptor: it counts as incomplete, and its turn comes again. */
+        /**
+         * Reads a file's table of contents. If the file cannot be opened, for example because of permissions or a lack
+         * of file descriptors, it is treated as incomplete and tried again in a later round.
+         */
         private CompletionStage<FileContents> contents(ListedFile file) {
             return entryLog.contents(file).exceptionally(failure -> FileContents.lost(file.number()));
         }
 
-        /** Whether nobody needs what a file says of a ledger, not even to know that older files have something that was deleted. */
+        /**
+         * Returns whether a note is obsolete: its ledger is deleted, and the note is not needed as a tombstone for data
+         * in older files.
+         */
         private boolean isGone(LedgerNote note, ListedFile file, Set<Long> forgotten) {
             long ledgerId = note.ledgerId();
             return (forgotten.contains(ledgerId) || index.ledger(ledgerId) == null)
                     && !(note.forgotten() && isListed(index.filesOf(ledgerId), file.number() - 1));
         }
 
-        /** First those that cost nothing. Of the others, small ones may follow. */
+        /**
+         * Selects the files to compact, with the least live data first. The remaining files are offered to
+         * {@link SmallFiles}.
+         */
         private List<ListedFile> worthIt() {
             Map<Long, ListedFile> listed = new TreeMap<>();
             entryLog.files().forEach(file -> listed.put(file.number(), file));
@@ -306,7 +339,9 @@ final class Compaction {
         }
 
         /**
-         * Leaves a flush under way half of the loop's time. To take turns with it would not do: its turn is one write, ours a whole file, and adds wait for it.
+         * Continues with the next file, but first pauses so that a running flush gets half of the loop's time.
+         * Alternating tasks would not be enough: a flush does one write per task and compaction a whole file, and adds
+         * wait for the flush.
          */
         private void next() {
             if (flusher.isRunning() && !hurried) {
@@ -334,14 +369,14 @@ final class Compaction {
             FileContents known = deleted.get(file.number());
             then(known != null ? loop.completed(known) : contents(file), contents -> {
                 if (contents.complete()) {
-                    empty(Emptying.of(contents), 0);
+                    copyLedgers(Emptying.of(contents), 0);
                 } else {
                     leave(file.number(), "parts of it cannot be read");
                 }
             });
         }
 
-        /** Goes on without a file, in a task of its own: there may be thousands. */
+        /** Skips a file. Continues in a new task, so that thousands of skipped files cannot overflow the stack. */
         private void leave(long file, String why) {
             noteKept(file, why);
             loop.execute(() -> guarded(this::next));
@@ -349,12 +384,12 @@ final class Compaction {
 
         private void noteKept(long file, String why) {
             if (unreadable.add(file)) {
-                log.warn("entry-log file {} keeps its room though little of it is needed: {}", file, why);
+                log.warn("cannot compact entry-log file {}, so its space is not reclaimed: {}", file, why);
             }
         }
 
-        /** Sees to the ledgers of a file, one after the other, from the one at {@code from}. */
-        private void empty(Emptying file, int from) {
+        /** Copies the live data of a file one ledger at a time, starting with the ledger at index {@code from}. */
+        private void copyLedgers(Emptying file, int from) {
             List<LedgerNote> notes = file.notes();
             int to = Math.min(notes.size(), from + LEDGERS_AT_ONCE);
             for (int i = from; i < to; i++) {
@@ -365,7 +400,7 @@ final class Compaction {
                     int following = i + 1;
                     then(copying, all -> {
                         if (all) {
-                            empty(file, following);
+                            copyLedgers(file, following);
                         } else {
                             leave(file.file(), "not all of ledger %s can be copied".formatted(ledgerId));
                         }
@@ -374,18 +409,19 @@ final class Compaction {
                 }
             }
             if (to < notes.size()) {
-                loop.execute(() -> guarded(() -> empty(file, to)));
+                loop.execute(() -> guarded(() -> copyLedgers(file, to)));
                 return;
             }
             emptied.add(file.contents());
             if (copied) {
                 next();
             } else {
-                finishEmptied(); // at once: somebody may wait for the room
+                // Nothing needs a flush, so delete the file now. Writers may be waiting for the space.
+                finishEmptied();
             }
         }
 
-        /** Copies what the file has of a ledger and is still needed; null if that is nothing. */
+        /** Copies a ledger's live entries and state out of the file. Returns null if there is nothing to copy. */
         private @Nullable Promise<Boolean> copy(Emptying file, LedgerNote note) {
             long ledgerId = note.ledgerId();
             CacheShard shard = shardOf.apply(ledgerId);
@@ -393,7 +429,9 @@ final class Compaction {
             if (index.ledger(ledgerId) == null) {
                 return deletionCounts ? deleteAgain(shard, ledgerId) : null;
             }
-            if (deletionCounts) { // the number was given again: what was deleted must go first
+            if (deletionCounts) {
+                // The id was reused after a deletion. This tombstone must stay until the older files with the deleted
+                // data are gone.
                 return loop.completed(false);
             }
             long[] live = file.runs().getOrDefault(ledgerId, List.of()).stream()
@@ -402,11 +440,12 @@ final class Compaction {
             return CopyForward.run(shard, flusher, hurried, ledgerId, live, loop);
         }
 
-        /** Notes a deletion anew, for older files that still have something of the ledger. */
+        /** Writes a ledger's tombstone again, because older files still hold data of the ledger. */
         private Promise<Boolean> deleteAgain(CacheShard shard, long ledgerId) {
             Promise<Boolean> noted = loop.promise();
             shard.loop().execute(() -> {
-                boolean free = !shard.mentions(ledgerId); // else the number is being given again
+                // If a write cache has the ledger, its id is being reused, and a tombstone would delete the new data.
+                boolean free = !shard.mentions(ledgerId);
                 if (free) {
                     shard.note(LedgerNote.forget(ledgerId));
                 }
@@ -415,7 +454,7 @@ final class Compaction {
             return noted;
         }
 
-        /** Whether there is a file in {@code range} with a number up to {@code last}. */
+        /** Returns whether the manifest lists a file within {@code range} whose number is at most {@code last}. */
         private boolean isListed(long @Nullable [] range, long last) {
             if (range == null) {
                 return false;
@@ -446,7 +485,10 @@ final class Compaction {
             }
         }
 
-        /** Only files of which the index says that nothing in them counts go; others have their turn in another round. One is looked at in a task. */
+        /**
+         * Checks in the index that each compacted file has no current entries left, one file per task, and then deletes
+         * those files. The others are left for a later round.
+         */
         private void verify(List<FileContents> empty) {
             if (emptied.isEmpty()) {
                 delete(empty);
@@ -482,7 +524,9 @@ final class Compaction {
             });
         }
 
-        /** Ledgers whose deletion need not be remembered any more: no file that is left can have something of them. */
+        /**
+         * Returns the deleted ledgers whose tombstones can be dropped, because no remaining file can hold their data.
+         */
         private List<Long> forgettable(FileContents contents) {
             return contents.notes().stream()
                     .map(LedgerNote::ledgerId)
@@ -512,7 +556,8 @@ final class Compaction {
             }
             try {
                 step.run();
-            } catch (BookieException.Damaged damaged) { // the index
+            } catch (BookieException.Damaged damaged) {
+                // The index is damaged.
                 freed.completeExceptionally(damaged);
             }
         }

@@ -8,12 +8,14 @@ import io.daybook.bookie.entrylog.LedgerNote;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts what an old file still has of one ledger into the write cache again, so that the next flush writes it to a new file. Until then the old file has it.
+ * Copies one ledger's live entries from an old entry log into the write cache, so that the next flush writes them to a
+ * new file. The old file remains valid until then.
  *
- * <p>It gives way: it waits while the cache is filled by others, and rests as long as it worked, unless room is short. Belongs to the ledger's loop.
+ * <p>Unless disk space is low, the copy yields to client traffic: it waits while the write cache is under pressure, and
+ * pauses after each read for as long as that read took. Belongs to the ledger's loop.
  */
 final class CopyForward {
-    /** Fetched and put at a time: others wait for the loop meanwhile. */
+    /** The number of bytes read and copied at a time. Other tasks of the loop wait during the copy. */
     private static final long PIECE_BYTES = 256 << 10;
 
     private final CacheShard shard;
@@ -23,9 +25,12 @@ final class CopyForward {
     private final long[] ids;
     private final Promise<Boolean> done;
 
-    private int at; // of ids
-    private boolean all = true; // everything so far could be read
-    private long begun; // ns
+    // The index in ids of the next entry to copy.
+    private int at;
+    // Whether all entries so far were readable.
+    private boolean all = true;
+    // When the current read started.
+    private long begun;
 
     private CopyForward(
             CacheShard shard, Flusher flusher, boolean hurried, long ledgerId, long[] ids, Promise<Boolean> done) {
@@ -38,17 +43,17 @@ final class CopyForward {
     }
 
     /**
-     * Copies entries {@code ids}, and what is known of their ledger. Completes on {@code caller} with whether all of it could be read; also true once the ledger was
-     * deleted.
+     * Copies the ledger's state and the entries {@code ids}. Completes on {@code caller} with true if everything was
+     * copied, or if the ledger has been deleted.
      */
     static Promise<Boolean> run(
             CacheShard shard, Flusher flusher, boolean hurried, long ledgerId, long[] ids, Loop caller) {
         Promise<Boolean> done = caller.promise();
-        shard.loop().execute(() -> new CopyForward(shard, flusher, hurried, ledgerId, ids, done).state());
+        shard.loop().execute(() -> new CopyForward(shard, flusher, hurried, ledgerId, ids, done).copyState());
         return done;
     }
 
-    private void state() {
+    private void copyState() {
         Promise<@Nullable StoredLedger> known = shard.loop().promise();
         shard.load(ledgerId, known);
         Futures.whenDone(known, shard.loop(), (state, failure) -> {
@@ -65,7 +70,8 @@ final class CopyForward {
 
     private void entries() {
         while (at < ids.length && shard.holds(ledgerId, ids[at])) {
-            at++; // a newer copy
+            // The write cache already has a newer copy.
+            at++;
         }
         if (shard.isClosed()) {
             done.complete(false);
@@ -81,7 +87,8 @@ final class CopyForward {
                     put(fetched.block(), epoch);
                     fetched.block().release();
                 } else {
-                    all &= fetched.damage() == null; // missing: deleted meanwhile
+                    // An entry that is missing but not damaged has been deleted in the meantime.
+                    all &= fetched.damage() == null;
                     at++;
                     entries();
                 }
@@ -89,7 +96,7 @@ final class CopyForward {
         }
     }
 
-    /** Puts what the block has, unless it may be older than what was deleted or written meanwhile. */
+    /** Copies the wanted entries of a block. If a flush or deletion may have made the block stale, reads it again. */
     private void put(FetchedBlock block, long epoch) {
         if (epoch != shard.epoch() || shard.forgotten(ledgerId) || shard.isClosed()) {
             shard.loop().execute(this::entries);
@@ -114,7 +121,8 @@ final class CopyForward {
     private void afterFlush(Promise<Void> flushed) {
         Futures.whenDone(flushed, shard.loop(), (room, failure) -> {
             if (failure != null) {
-                done.complete(false); // the disk is full, or the store closed
+                // The disk is full, or the store has been closed.
+                done.complete(false);
             } else {
                 entries();
             }

@@ -16,21 +16,23 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads of one owner loop that the write caches cannot answer: read cache, fetches under way, and fetching ahead for readers that go in order.
+ * Serves the reads of one owner loop that miss the write caches. It manages the read cache, the disk fetches in flight,
+ * and read-ahead for sequential readers.
  *
- * <p>Reads that a fetch under way will probably bring wait for it, so that many small reads cost one fetch. One loop only.
+ * <p>A read waits for a fetch in flight if that is likely to include its entry, so that many small reads share one
+ * fetch. Must be used only on its loop.
  */
 final class DiskReads {
-    /** Bytes of the first fetch for a reader of whom nothing is known: one block. */
+    /** The initial read-ahead window, which is one entry log block. */
     private static final long WINDOW_MIN = 64 << 10;
 
-    /** Bytes of one fetch for a reader who asks for so much. */
+    /** The maximum size of a fetch for a large request, unless the read-ahead window is larger. */
     private static final long ASKED_MAX = 2 << 20;
 
-    /** Reads that may wait. */
+    /** The maximum number of reads that wait for the disk. */
     private static final int WAITING_MAX = 20_000;
 
-    /** Readers remembered; their memory is small, but ledgers are many. */
+    /** The maximum number of ledgers for which read-ahead state is kept. */
     private static final int TRACKS_MAX = 4096;
 
     private static final int ENTRY_BYTES_GUESS = 256;
@@ -46,14 +48,16 @@ final class DiskReads {
 
     private Map<Long, Track> tracks = new LinkedHashMap<>();
     private final ArrayDeque<Fetch> queue = new ArrayDeque<>();
-    private long inFlight; // bytes asked for
+    // The total size of the fetches in flight.
+    private long inFlight;
     private int waiting;
 
-    /** One ledger's readers. */
+    /** The read-ahead state and the pending fetches of one ledger. */
     private static final class Track {
         private final long ledgerId;
         private final List<Fetch> fetches = new ArrayList<>();
-        private long expected = -1; // where a reader in order goes on
+        // The entry id that a sequential reader would request next.
+        private long expected = -1;
         private long window = WINDOW_MIN;
 
         Track(long ledgerId) {
@@ -61,7 +65,7 @@ final class DiskReads {
         }
     }
 
-    /** One read of a file; {@code whole} are told of all it brings. */
+    /** One disk read. Each of {@code waiters} wants a single entry, and each of {@code receivers} the whole block. */
     private record Fetch(
             Track track,
             long entryId,
@@ -76,12 +80,15 @@ final class DiskReads {
 
     private record Waiter(long entryId, Promise<ReadOutcome> result) {}
 
-    /** Told what a fetch brought, or that the entry is missing or damaged, or why it was not tried. */
+    /** Receives the result of a fetch. */
     interface BlockReceiver {
         /**
-         * {@code block} has the entry that was asked for; it is valid until this returns.
+         * Called with exactly one of {@code block}, {@code outcome} and {@code failure}.
          *
-         * @param current whether the other entries of the block count as far as no write cache has them; else only that entry does
+         * @param block a block that contains the requested entry, which is valid only during this call
+         * @param current whether the block's other entries may be served too, unless a write cache has newer copies
+         * @param outcome says that the entry is missing or damaged
+         * @param failure the reason why the fetch was not attempted
          */
         void accept(
                 @Nullable FetchedBlock block,
@@ -112,7 +119,7 @@ final class DiskReads {
         return cache;
     }
 
-    /** A copy from the read cache, or null; a reader in order makes it fetch on. */
+    /** Returns a copy of an entry from the read cache, or null. A sequential read may trigger read-ahead. */
     @Nullable
     ByteBuf cached(long ledgerId, long entryId) {
         FetchedBlock block = cache.find(ledgerId, entryId);
@@ -138,7 +145,9 @@ final class DiskReads {
         }
     }
 
-    /** The block in the read cache with an entry, or null; {@code ahead}: a reader in order makes it fetch on. */
+    /**
+     * Returns the cached block that contains an entry, or null. If {@code ahead} is set, this may trigger read-ahead.
+     */
     @Nullable
     FetchedBlock block(long ledgerId, long entryId, boolean ahead) {
         FetchedBlock block = cache.find(ledgerId, entryId);
@@ -153,9 +162,10 @@ final class DiskReads {
     }
 
     /**
-     * Brings entries from the disk, from {@code entryId}, which no cache has, to {@code lastWanted} or about {@code bytesWanted}, whichever comes first.
+     * Reads entries from disk, starting at {@code entryId}, which is in no cache. The read ends at {@code lastWanted}
+     * or after about {@code bytesWanted}, whichever comes first.
      *
-     * @param ahead whether to fetch more, up to the window, for a reader in order
+     * @param ahead whether a sequential read may be extended to the read-ahead window
      */
     void fetchRecords(
             long ledgerId, long entryId, long lastWanted, long bytesWanted, boolean ahead, BlockReceiver receiver) {
@@ -167,11 +177,13 @@ final class DiskReads {
         waiting++;
         Track track = track(ledgerId);
         long most = Math.max(windowMax, ASKED_MAX);
+        // Allow for partial blocks at both ends.
         long bytes = Math.min(Math.max(bytesWanted, WINDOW_MIN), most)
-                + 2 * WINDOW_MIN; // it may begin and end within blocks
+                + 2 * WINDOW_MIN;
         for (Fetch fetch : track.fetches) {
             if (fetch.entryId == entryId && fetch.bytesMax >= bytes && fetch.lastWanted >= lastWanted) {
-                fetch.whole.add(receiver); // another reader goes the same way
+                // Share a fetch that another reader has started for the same range.
+                fetch.whole.add(receiver);
                 return;
             }
         }
@@ -188,11 +200,11 @@ final class DiskReads {
 
     private BookieException.Overloaded overloaded(long ledgerId, long entryId) {
         return new BookieException.Overloaded(
-                "read of entry %d of ledger %d refused: %d reads wait for the disk; retry later"
+                "read of entry %d of ledger %d rejected: %d reads are waiting for the disk; retry later"
                         .formatted(entryId, ledgerId, waiting));
     }
 
-    /** Brings an entry from the disk. */
+    /** Reads one entry from disk. */
     void read(long ledgerId, long entryId, Promise<ReadOutcome> result) {
         metrics.notFound.increment();
         read(ledgerId, true, new Waiter(entryId, result));
@@ -226,7 +238,8 @@ final class DiskReads {
         Track track = tracks.get(ledgerId);
         if (track == null) {
             if (tracks.size() >= TRACKS_MAX) {
-                tracks = new LinkedHashMap<>(); // fetches under way keep theirs
+                // Fetches in flight keep a reference to their own state.
+                tracks = new LinkedHashMap<>();
             }
             track = new Track(ledgerId);
             tracks.put(ledgerId, track);
@@ -237,7 +250,8 @@ final class DiskReads {
     private void start(Fetch fetch) {
         fetch.track.fetches.add(fetch);
         if (inFlight > 0 && inFlight + fetch.bytesMax > inFlightMax) {
-            queue.add(fetch); // bounded by the number of reads that may wait
+            // The queue is bounded by the limit on waiting reads.
+            queue.add(fetch);
         } else {
             send(fetch);
         }
@@ -310,12 +324,15 @@ final class DiskReads {
         }
     }
 
-    /** Whether all that was written to a block's ledger since it was asked for is in the write caches still, and no deletion. */
+    /**
+     * Returns whether the block's ledger was not deleted, and all writes since the fetch began are still in a write
+     * cache.
+     */
     private boolean isCurrent(FetchedBlock block, long epoch) {
         return epoch == shard.epoch() && !shard.forgotten(block.ledgerId());
     }
 
-    /** Caches a block unless an entry of it may have been written again since it was asked for. */
+    /** Adds a block to the read cache, unless one of its entries may have been rewritten since the fetch began. */
     private void keep(FetchedBlock block, long epoch) {
         if (isCurrent(block, epoch) && shard.lastUnwritten(block.ledgerId(), block.first()) >= block.last()) {
             cache.add(block);

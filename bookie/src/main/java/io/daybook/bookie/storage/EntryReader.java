@@ -29,15 +29,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up and fetches what is on disk, on one read loop, which may block. Results go back to the loop that asked.
+ * Looks up entries in the index and reads them from the entry logs. It runs on one read loop, which may block, and
+ * delivers each result on the caller's loop.
  *
- * <p>A block that fails its checks, a file that is missing or short, an index that cannot be read: each is damage, never absence (R27, R29).
+ * <p>A block with a bad checksum, a missing or truncated file and an unreadable index are all reported as damage, never
+ * as an absent entry (R27, R29).
  */
 final class EntryReader {
-    /** Larger reads go around the page cache: they cost half the processor time, and what is read in order is read once. */
+    /**
+     * Reads of at least this size use direct I/O. That halves their CPU cost, and sequentially read data is rarely read
+     * again, so the page cache would not help.
+     */
     private static final int DIRECT_BYTES_MIN = 256 << 10;
 
-    private static final int LEDGERS_AT_ONCE = 1000; // rows of the index, before others have the loop
+    // The number of index rows that a listing scans before it yields to other tasks.
+    private static final int LEDGERS_AT_ONCE = 1000;
 
     private record OpenFile(long number, boolean direct) {}
 
@@ -50,8 +56,11 @@ final class EntryReader {
     private final Timer reads;
     private boolean closed;
     private volatile BiConsumer<Long, Long> onDamage = (ledgerId, entryId) -> {};
+    // The open files, least recently used first. This is not a Caffeine cache because the limit on descriptors is
+    // strict: an evicted file must be closed immediately, on this loop, and must never be the one that a read is about
+    // to use.
     private final LinkedHashMap<OpenFile, Promise<DiskFile>> open =
-            new LinkedHashMap<>(16, 0.75f, true); // least used first
+            new LinkedHashMap<>(16, 0.75f, true);
 
     EntryReader(
             Loop loop,
@@ -71,14 +80,18 @@ final class EntryReader {
     }
 
     /**
-     * What a fetch found: a block with the entry, which the receiver owns; or why it is damaged; or, with neither, that no file has the entry.
+     * The result of a fetch. If both components are null, no file has the entry.
+     *
+     * @param block a block that contains the entry, which the receiver must release
+     * @param damage the reason why the entry cannot be read
      */
     record Fetched(@Nullable FetchedBlock block, @Nullable String damage) {
         static final Fetched MISSING = new Fetched(null, null);
     }
 
     /**
-     * Fetches an entry and about {@code bytesMax} of what follows up to {@code lastWanted}; {@code receiver} is told on {@code caller}. Safe from any loop.
+     * Reads an entry, and about {@code bytesMax} of the following entries up to {@code lastWanted}. May be called from
+     * any loop. {@code receiver} is called on {@code caller}.
      */
     void fetch(long ledgerId, long entryId, long lastWanted, long bytesMax, Loop caller, Consumer<Fetched> receiver) {
         loop.execute(() -> {
@@ -114,7 +127,7 @@ final class EntryReader {
         }
     }
 
-    /** Closes a file that was deleted, so that its room is free. Safe from any loop. */
+    /** Closes a deleted file, so that its disk space is freed. May be called from any loop. */
     void forget(long file) {
         loop.execute(() -> {
             for (boolean direct : new boolean[] {false, true}) {
@@ -126,7 +139,10 @@ final class EntryReader {
         });
     }
 
-    /** See {@link EntryIndex#ledgers}. Reads go on meanwhile, however many ledgers there are. Completes on {@code caller}. */
+    /**
+     * Lists ledgers like {@link EntryIndex#ledgers}, but in several tasks, so that reads can proceed. Completes on
+     * {@code caller}.
+     */
     Promise<long[]> ledgers(long after, int countMax, Predicate<LedgerNote> wanted, Loop caller) {
         Promise<long[]> answer = caller.promise();
         list(after, countMax, wanted, new ArrayList<>(), answer);
@@ -155,7 +171,7 @@ final class EntryReader {
         });
     }
 
-    /** Those of {@code ledgers} that need one of {@code files}. Completes on {@code caller}. */
+    /** Completes on {@code caller} with those of {@code ledgers} that have a current entry in one of {@code files}. */
     Promise<long[]> ledgersIn(Set<Long> files, long[] ledgers, Loop caller) {
         return ask(
                 () -> Arrays.stream(ledgers)
@@ -164,12 +180,15 @@ final class EntryReader {
                 caller);
     }
 
-    /** The index row of a ledger; null if there is none. Completes on {@code caller}. */
+    /** Completes on {@code caller} with the ledger's state in the index, or with null if there is none. */
     Promise<@Nullable LedgerNote> ledger(long ledgerId, Loop caller) {
         return ask(() -> index.ledger(ledgerId), caller);
     }
 
-    /** Ids of all entries of a ledger from {@code first} to {@code last} that are in files, ascending. Completes on {@code caller}. */
+    /**
+     * Completes on {@code caller} with the ids of the flushed entries from {@code first} to {@code last}, in ascending
+     * order.
+     */
     Promise<long[]> entries(long ledgerId, long first, long last, Loop caller) {
         return ask(() -> index.entries(ledgerId, first, last), caller);
     }
@@ -207,7 +226,8 @@ final class EntryReader {
                             entryId,
                             range.lastEntry(),
                             range.length(),
-                            receiver); // its entries were copied to another file
+                            // Compaction has moved the entries to another file and deleted this one.
+                            receiver);
                 } else {
                     if (!closed) {
                         entryLog.doubt();
@@ -220,7 +240,7 @@ final class EntryReader {
         });
     }
 
-    /** Reads the blocks of {@code range}; around the page cache in whole blocks of the device, into memory that begins with one. */
+    /** Reads the blocks of {@code range}. For direct I/O, the position, length and buffer address are aligned. */
     private void read(
             long ledgerId,
             long entryId,
@@ -240,7 +260,8 @@ final class EntryReader {
             if (count == null || count < needed) {
                 bytes.release();
                 onFailure.run();
-                if (!closed && !entryLog.has(range.file())) { // deleted while it was opened
+                if (!closed && !entryLog.has(range.file())) {
+                    // Compaction deleted the file during the read, so look up the new location.
                     find(ledgerId, entryId, range.lastEntry(), range.length(), receiver);
                     return;
                 }
@@ -250,7 +271,7 @@ final class EntryReader {
                 receiver.accept(damage(
                         readFailure != null
                                 ? readFailure
-                                : new EOFException("%s ends at %d, but %d bytes from %d should be there"
+                                : new EOFException("%s ends at %d, but %d bytes were expected at offset %d"
                                         .formatted(
                                                 file.path(),
                                                 from + (count == null ? 0 : count),
@@ -273,18 +294,19 @@ final class EntryReader {
             Iterator<Promise<DiskFile>> oldest = open.values().iterator();
             Promise<DiskFile> closing = oldest.next();
             oldest.remove();
-            closing.thenAccept(DiskFile::close); // after the reads that were asked before
+            // The close runs after the reads that were already submitted.
+            closing.thenAccept(DiskFile::close);
         }
     }
 
-    /** The index may be closed when this is. */
+    /** Guards access to the index, which may be closed once this reader is closed. */
     private void checkOpen() {
         if (closed) {
             throw new BookieException.Damaged("the store is closed", null);
         }
     }
 
-    /** Closes all files and reads nothing any more. Called on the loop. */
+    /** Closes all files. Later reads fail. Must be called on the read loop. */
     void close() {
         closed = true;
         for (Promise<DiskFile> opened : open.values()) {
@@ -293,7 +315,10 @@ final class EntryReader {
         open.clear();
     }
 
-    /** Checks each block, of which the first stands at index {@code start}, and finds the entries in it; takes {@code bytes} over. */
+    /**
+     * Verifies the blocks, which begin at index {@code start}, and locates their entries. Takes ownership of
+     * {@code bytes}.
+     */
     private static Fetched parse(long ledgerId, long entryId, ReadRange range, ByteBuf bytes, int start) {
         int count = 0;
         for (EntryRun run : range.runs()) {
@@ -307,13 +332,14 @@ final class EntryReader {
             int at = start + (int) (run.blockOffset() - range.offset());
             problem = EntryLogFormat.problem(bytes, at, run.file(), run.blockOffset());
             if (problem != null) {
-                break; // what came before is good
+                // The entries of the earlier blocks are still valid.
+                break;
             }
             int record = at + run.position();
             for (int i = 0; i < run.ids().count(); i++) {
                 if (!EntryLogFormat.isEntryOf(bytes, record, ledgerId)) {
                     problem =
-                            "the index names %d entries of ledger %d in the block at %d of entry-log file %d, but %d are there"
+                            "the index lists %d entries of ledger %d in the block at %d of entry-log file %d, but only %d were found"
                                     .formatted(run.ids().count(), ledgerId, run.blockOffset(), run.file(), i);
                     break;
                 }
@@ -333,7 +359,7 @@ final class EntryReader {
                     null,
                     problem != null
                             ? problem
-                            : "the index names entry %d of ledger %d in entry-log file %d, where it is not"
+                            : "the index locates entry %d of ledger %d in entry-log file %d, but it is not there"
                                     .formatted(entryId, ledgerId, range.file()));
         }
         return new Fetched(

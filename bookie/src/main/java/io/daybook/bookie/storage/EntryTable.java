@@ -3,27 +3,33 @@ package io.daybook.bookie.storage;
 import java.util.Arrays;
 
 /**
- * Where the entries of one ledger stand in a write cache: ids in order with a place each, in leaves of primitive arrays. Entries that come in order
- * are appended to the last leaf; others move at most one leaf. One loop changes it; frozen, any may read.
+ * A sorted map from entry id to location in a write cache, for one ledger. It is stored in leaves of primitive arrays.
+ * An entry that arrives in order is appended to the last leaf, and any other entry shifts the contents of at most one
+ * leaf.
  *
- * <p>Where a thousand ledgers take turns none of this is in the processor's caches when it is needed: so an id and its place stand side by side, and the last
- * leaf is reached without others in between.
+ * <p>With thousands of active ledgers, the table is rarely in the CPU cache. To minimize cache misses, each id is
+ * stored next to its location, and the last leaf is held directly in fields.
+ *
+ * <p>Thread safety: modified by one loop. Once its write cache is frozen, any loop may read it.
  */
 class EntryTable {
-    /** Bytes that an entry costs here. */
+    /** The heap memory used per entry. */
     static final int BYTES_PER_ENTRY = 16;
 
     private static final int LEAF_IDS = 512;
     private static final int LEAF_IDS_MIN = 4;
     private static final Leaf[] NO_LEAVES = {};
 
-    private long[] cells = new long[LEAF_IDS_MIN * 2]; // of the last leaf: id, place
-    private int count; // entries of the last leaf
+    // The last leaf, as pairs of id and location.
+    private long[] cells = new long[LEAF_IDS_MIN * 2];
+    // The number of entries in the last leaf.
+    private int count;
     private int size;
     private int fullCount;
-    private Leaf[] full = NO_LEAVES; // the leaves before
+    // All leaves before the last one.
+    private Leaf[] full = NO_LEAVES;
 
-    /** Entries by ascending id, with one and more. */
+    /** One or more pairs of id and location, sorted by id. */
     private record Leaf(long[] cells, int count) {
         long first() {
             return cells[0];
@@ -34,12 +40,15 @@ class EntryTable {
         return size;
     }
 
-    /** Highest id, −1 if empty. */
+    /** Returns the highest id, or -1 if the table is empty. */
     final long last() {
         return count == 0 ? -1 : cells[count * 2 - 2];
     }
 
-    /** The end of the gap that begins with {@code id}: the id before the first one here that is not less, {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * Returns the id just before the first stored id that is at least {@code id}, or {@link Long#MAX_VALUE} if there is
+     * no such id.
+     */
     final long gapEnd(long id) {
         if (id > last()) {
             return Long.MAX_VALUE;
@@ -50,7 +59,7 @@ class EntryTable {
         return (next < count(leaf) ? cells(leaf)[next * 2] : cells(leaf + 1)[0]) - 1;
     }
 
-    /** The place of an entry, or −1. */
+    /** Returns the location of an entry, or -1 if it is not in the table. */
     final long find(long id) {
         int leaf = leafFor(id);
         long[] in = cells(leaf);
@@ -58,7 +67,7 @@ class EntryTable {
         return at >= 0 ? in[at * 2 + 1] : -1;
     }
 
-    /** Sets the place (0 or more) of an entry. */
+    /** Sets the location of an entry, which must not be negative. */
     final void put(long id, long place) {
         if (id > last()) {
             if (count == LEAF_IDS) {
@@ -101,7 +110,7 @@ class EntryTable {
         size++;
     }
 
-    /** Forgets all entries. */
+    /** Removes all entries. */
     final void clear() {
         cells = new long[LEAF_IDS_MIN * 2];
         count = 0;
@@ -110,7 +119,7 @@ class EntryTable {
         fullCount = 0;
     }
 
-    /** A walk over the entries of a frozen table, ascending. */
+    /** Iterates over the entries of a frozen table in ascending order. */
     final class Walk {
         private int leaf;
         private long[] in = cells(0);
@@ -135,7 +144,9 @@ class EntryTable {
             return in[at * 2 + 1];
         }
 
-        /** The place of an entry further on in the same leaf, −1 if it has none there. */
+        /**
+         * Returns the location of the entry that is {@code entries} positions ahead, or -1 if that is beyond this leaf.
+         */
         long placeAhead(int entries) {
             int ahead = at + entries;
             return ahead < number ? in[ahead * 2 + 1] : -1;
@@ -168,10 +179,11 @@ class EntryTable {
         fullCount++;
     }
 
-    /** The last leaf whose first id is at most {@code id}, else the first leaf. */
+    /** Returns the index of the last leaf whose first id is at most {@code id}, or 0 if there is none. */
     private int leafFor(long id) {
         if (count > 0 && cells[0] <= id) {
-            return fullCount; // the common case: entries come, and are read, at the end
+            // The common case: entries are added and read at the end of the ledger.
+            return fullCount;
         }
         int low = 0;
         int high = fullCount == 0 ? 0 : fullCount - 1;
@@ -186,7 +198,7 @@ class EntryTable {
         return low;
     }
 
-    /** The index of an id among the first {@code number}, else −1 minus the index where it would be. */
+    /** Finds an id by binary search. The result has the same meaning as that of {@code Arrays.binarySearch}. */
     private static int search(long[] in, int number, long id) {
         int low = 0;
         int high = number - 1;

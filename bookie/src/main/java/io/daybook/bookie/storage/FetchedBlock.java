@@ -7,17 +7,20 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Entries of one ledger as a read brought them from a file, blocks verified. Owner of {@code bytes}. Says nothing about entries that it does not hold.
- * Belongs to the loop it was handed to.
+ * Entries of one ledger that were read from an entry log and verified. An entry that is not in this object may still
+ * exist elsewhere. The object owns its buffer, and belongs to the loop that received it.
  */
 final class FetchedBlock {
     private final long ledgerId;
-    private final long[] ids; // ascending
-    private final long[] places; // index of the bytes << 32 | length
+    // The entry ids in ascending order.
+    private final long[] ids;
+    // For each entry, (index of its body in the buffer << 32 | length).
+    private final long[] places;
     private final ByteBuf bytes;
-    private boolean used; // since the read cache last looked at it
+    // The reference bit for the read cache's second-chance eviction.
+    private boolean used;
 
-    /** Takes {@code bytes} over. */
+    /** Takes ownership of {@code bytes}. */
     FetchedBlock(long ledgerId, long[] ids, long[] places, ByteBuf bytes) {
         this.ledgerId = ledgerId;
         this.ids = ids;
@@ -37,12 +40,12 @@ final class FetchedBlock {
         return ids[ids.length - 1];
     }
 
-    /** The entry in the middle: whoever reads it may soon need what comes after the last. */
+    /** Returns the id of the middle entry. A read of this entry triggers read-ahead. */
     long middle() {
         return ids[ids.length / 2];
     }
 
-    /** Memory it takes, bytes. */
+    /** Returns the approximate memory usage in bytes. */
     long size() {
         return bytes.capacity() + ids.length * 16L + 100;
     }
@@ -51,37 +54,37 @@ final class FetchedBlock {
         return Arrays.binarySearch(ids, entryId) >= 0;
     }
 
-    /** Where an entry stands among those here, negative if it does not. */
+    /** Returns the position of an entry in this block, or a negative number if it is absent. */
     int indexOf(long entryId) {
         return Arrays.binarySearch(ids, entryId);
     }
 
-    /** The place after {@code at} if {@code entryId} stands there, else −1. */
+    /** Returns {@code at + 1} if that is the position of {@code entryId}, and otherwise -1. */
     int after(int at, long entryId) {
         return at + 1 < ids.length && ids[at + 1] == entryId ? at + 1 : -1;
     }
 
-    /** Bytes of the body at a place. */
+    /** Returns the length of the entry at a position. */
     int length(int at) {
         return (int) places[at];
     }
 
-    /** Index in {@link #bytes} of the record at a place, header included. */
+    /** Returns the index in {@link #bytes} of the record header of the entry at a position. */
     int recordStart(int at) {
         return (int) (places[at] >>> 32) - EntryLogFormat.RECORD_HEADER_BYTES;
     }
 
-    /** Index in {@link #bytes} behind the record at a place. */
+    /** Returns the index in {@link #bytes} just after the entry at a position. */
     int recordEnd(int at) {
         return (int) (places[at] >>> 32) + length(at);
     }
 
-    /** Whether the next record stands directly behind the one at {@code at}, which is not the last. */
+    /** Returns whether the next record directly follows the one at position {@code at}, which must not be the last. */
     boolean adjacent(int at) {
         return recordEnd(at) == recordStart(at + 1);
     }
 
-    /** All the memory; whoever keeps a part of it retains it, and nobody changes it. */
+    /** Returns the whole buffer, which must not be modified. A caller that keeps a slice must retain it. */
     ByteBuf bytes() {
         return bytes;
     }
@@ -90,7 +93,7 @@ final class FetchedBlock {
         used = true;
     }
 
-    /** A copy of an entry, or null if it is not here. */
+    /** Returns a copy of an entry, or null if it is not in this block. */
     @Nullable
     ByteBuf copy(long entryId, ByteBufAllocator buffers) {
         int at = Arrays.binarySearch(ids, entryId);
@@ -102,7 +105,7 @@ final class FetchedBlock {
         return buffers.buffer(length).writeBytes(bytes, (int) (places[at] >>> 32), length);
     }
 
-    /** Whether it was used since this was last asked. */
+    /** Clears the reference bit, and returns its previous value. */
     boolean takeUsed() {
         boolean was = used;
         used = false;

@@ -26,24 +26,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves what the write caches hold to entry-log files: one flush at a time, of all caches together.
+ * Writes the contents of the write caches to entry logs. One flush runs at a time, and it covers all caches.
  *
- * <p>A flush takes note of the journal's position, rotates every cache, writes the entries sorted, syncs files and directories, lists the files, publishes
- * their runs in the index, drops the caches, and releases the journal up to the noted position (R37). In this order, so that at every
- * moment each entry is in the journal or in listed files.
+ * <p>A flush takes a journal checkpoint, rotates every cache, and writes the entries in sorted order. It then syncs the
+ * files and directories, adds the files to the manifest and the index, drops the caches, and releases the journal up to
+ * the checkpoint (R37). With this order, every entry is always in the journal or in a file of the manifest.
  *
- * <p><b>Threads.</b> {@link #request}, {@link #halfFull}, {@link #somethingToFlush}, {@link #flushNow} and {@link #flush} are safe from any loop; all else belongs to
+ * <p><b>Threads.</b> {@link #request}, {@link #onHalfFull}, {@link #scheduleFlush}, {@link #speedUp},
+ * {@link #disablePacing}, {@link #flush} and {@link #nextFlush} may be called from any loop. Everything else belongs to
  * the flush loop.
  *
- * <p><b>Failure.</b> A failed write, sync or publication is final: the file is never listed, nothing is written any more (R38), and the bookie must
- * stop. What the caches hold stays readable and is still in the journal. A full disk is no failure: what was begun is deleted, whoever waits is told, and the
- * flush begins again, with new files, once there is room. Where only one of several disks fails, the flush begins again at once, with new files on the others.
+ * <p><b>Failure.</b> A failed write, sync or index update is permanent: an incomplete file is never added to the
+ * manifest, nothing more is written (R38), and the bookie must stop. Cached entries stay readable and are still in the
+ * journal. There are two exceptions. On a full disk, the partial files are deleted, waiting callers fail, and the flush
+ * restarts with new files once there is space. If one of several disks fails, the flush restarts immediately on the
+ * others.
  */
 public final class Flusher {
     private static final Logger log = LoggerFactory.getLogger(Flusher.class);
-    private static final long MANIFEST_BYTES = 1 << 20; // room for both copies, generously
-    private static final long NEWS_WAIT = 1_000_000_000; // ns, at most
-    private static final long ROOM_RETRY = 1_000_000_000; // ns between attempts on a full disk
+    // A generous estimate of the space needed for both copies of the manifest.
+    private static final long MANIFEST_BYTES = 1 << 20;
+    // The maximum time that a flush waits for the check for deleted ledgers.
+    private static final long NEWS_WAIT = 1_000_000_000;
+    // The interval between attempts on a full disk.
+    private static final long ROOM_RETRY = 1_000_000_000;
 
     private final Loop loop;
     private final Disk disk;
@@ -55,19 +61,25 @@ public final class Flusher {
     private final AlignedBuffer buffer = new AlignedBuffer(EntryLogWriter.BUFFER_BYTES);
 
     private List<CacheShard> shards = List.of();
-    private @Nullable CheckpointedLog journal; // null until replay is over
+    // Null until journal replay has finished.
+    private @Nullable CheckpointedLog journal;
     private List<Promise<Void>> waiting = new ArrayList<>();
-    private List<Promise<Void>> patient = new ArrayList<>(); // they wait for the next flush, whenever it comes
+    // Callers that wait for the next flush without triggering it.
+    private List<Promise<Void>> patient = new ArrayList<>();
     private boolean running;
     private boolean again;
     private Loop.@Nullable Timer timer;
-    private @Nullable Function<Loop, Promise<Void>> news; // heard before a flush
+    // Finds deleted ledgers before a flush, so that their entries need not be written.
+    private @Nullable Function<Loop, Promise<Void>> news;
     private boolean listening;
-    private BookieException.@Nullable Stopped failure; // or that it was closed
-    private BookieException.@Nullable Overloaded full; // why the flush under way waits for room
+    // Set after a permanent failure, and on close.
+    private BookieException.@Nullable Stopped failure;
+    // Set while the current flush is waiting for disk space.
+    private BookieException.@Nullable Overloaded full;
     private volatile boolean hurried;
     private volatile boolean pressed;
-    private long filling; // since when there is something to flush
+    // When the first write after the last flush arrived.
+    private long filling;
 
     Flusher(
             Loop loop,
@@ -86,22 +98,25 @@ public final class Flusher {
         this.metrics = metrics;
     }
 
-    /** The caches to be flushed; before anything else. */
+    /** Sets the caches to flush. Must be called before any other method. */
     void serve(List<CacheShard> all) {
         shards = List.copyOf(all);
     }
 
-    /** From now on flushes release {@code log}. */
-    void release(CheckpointedLog log) {
+    /** Sets the journal that later flushes checkpoint and release. */
+    void setJournal(CheckpointedLog log) {
         journal = log;
     }
 
-    /** Asks for a flush soon. */
+    /** Requests a flush, which starts after the check for deleted ledgers. */
     void request() {
         loop.execute(this::startInformed);
     }
 
-    /** The same, since half of the memory is taken. Where that went fast, the other half would not last until news have come and the flush has ended. */
+    /**
+     * Requests a flush because a write cache is half full. If the cache filled quickly, the check for deleted ledgers
+     * is skipped, because the other half would fill up before the check and the flush have finished.
+     */
     void halfFull() {
         loop.execute(() -> {
             if (loop.clock().nanos() - filling < 2 * NEWS_WAIT) {
@@ -112,12 +127,12 @@ public final class Flusher {
         });
     }
 
-    /** Before flushes that can wait a little, {@code source} is asked; what it finds deleted need not be written. */
+    /** Sets the check for deleted ledgers that runs before each flush that is not urgent. */
     void ask(Function<Loop, Promise<Void>> source) {
         news = source;
     }
 
-    /** Starts a flush once the news are heard, or after a while without. */
+    /** Starts a flush after the check for deleted ledgers has finished or timed out. */
     private void startInformed() {
         Function<Loop, Promise<Void>> source = news;
         if (source == null || hurried || running) {
@@ -138,17 +153,17 @@ public final class Flusher {
         }
     }
 
-    /** The caches fill faster than the flush under way is paced for: it must pause no longer than it writes. */
+    /** Speeds up the current flush because the caches are filling quickly: it then pauses only as long as it writes. */
     void speedUp() {
         pressed = true;
     }
 
-    /** A write is waiting for room: the flush under way must not take its time. */
+    /** Makes the current flush run at full speed, because an add is waiting for cache space. */
     void flushNow() {
         hurried = true;
     }
 
-    /** Something is in a cache that was empty: it must be flushed within the interval. */
+    /** Ensures that a flush starts within the flush interval. Called on the first write to an empty cache. */
     void somethingToFlush() {
         loop.execute(() -> {
             if (timer == null && failure == null) {
@@ -161,7 +176,9 @@ public final class Flusher {
         });
     }
 
-    /** Completes once all that was put before is in synced files; fails at once while the disk is full. */
+    /**
+     * Flushes now. Completes once all earlier puts are in synced files, and fails immediately while the disk is full.
+     */
     Promise<Void> flush(Loop caller) {
         Promise<Void> done = caller.promise();
         hurried = true;
@@ -171,7 +188,8 @@ public final class Flusher {
             } else if (full != null) {
                 done.completeExceptionally(full);
             } else {
-                hurried = true; // again: the end of the flush before may have come between
+                // Set the flag again, because the end of the previous flush may have cleared it.
+                hurried = true;
                 waiting.add(done);
                 start();
             }
@@ -179,7 +197,7 @@ public final class Flusher {
         return done;
     }
 
-    /** As {@link #flush}, but does not make it come sooner. */
+    /** Waits for the next flush like {@link #flush}, but does not make it start earlier. */
     Promise<Void> nextFlush(Loop caller) {
         Promise<Void> done = caller.promise();
         loop.execute(() -> {
@@ -188,27 +206,28 @@ public final class Flusher {
                 done.completeExceptionally(why);
             } else {
                 patient.add(done);
-                somethingToFlush(); // perhaps the flush before took it already
+                // The previous flush may have emptied the caches, in which case no flush is scheduled.
+                somethingToFlush();
             }
         });
         return done;
     }
 
-    /** Whether a flush is under way; called on the flush loop. */
+    /** Returns whether a flush is running. Must be called on the flush loop. */
     boolean isRunning() {
         return running;
     }
 
-    /** Whether the flush under way cannot go on because a disk is full; called on the flush loop. */
+    /** Returns whether the current flush is blocked by a full disk. Must be called on the flush loop. */
     boolean waitsForRoom() {
         return full != null;
     }
 
-    /** Writes and publishes nothing any more, also of a flush under way; called on the flush loop. */
+    /** Stops all writing, including that of a running flush. Must be called on the flush loop. */
     void close() {
         stopTimer();
         if (failure == null) {
-            failure = new BookieException.Stopped("the store is closed; what was not flushed is in the journal");
+            failure = new BookieException.Stopped("the store is closed; unflushed entries are in the journal");
         }
         failWaiters(List.of());
     }
@@ -270,7 +289,7 @@ public final class Flusher {
         }
     }
 
-    /** A disk is dead without which no flush can succeed; called on the flush loop. */
+    /** Stops flushing permanently, because a required disk has failed. Must be called on the flush loop. */
     void diskFailed(Throwable problem) {
         if (failure == null) {
             stopTimer();
@@ -280,7 +299,7 @@ public final class Flusher {
 
     private void stop(Throwable problem, List<Promise<Void>> waiters) {
         failure = new BookieException.Stopped(
-                "a write to the entry log failed: %s; see to the disk, then restart the bookie"
+                "a write to the entry log failed: %s; check the disk, then restart the bookie"
                         .formatted(problem.getMessage()),
                 problem);
         failWaiters(waiters);
@@ -294,7 +313,7 @@ public final class Flusher {
         metrics.liveBytes.set(index.uses().stream().mapToLong(FileUse::live).sum());
     }
 
-    /** One flush, from the rotation to the release. */
+    /** The state of one flush, from the rotation of the caches to the release of the journal. */
     private final class Flush {
         private final List<Promise<Void>> waiters;
         private final CheckpointedLog.@Nullable Checkpoint checkpoint;
@@ -306,9 +325,12 @@ public final class Flusher {
         private final long filledNanos = begunNanos - filling;
 
         private int rotated;
-        private @Nullable Runnable repeat; // does again what a full disk made fail; null where no room is needed
-        private long needed; // bytes of room for that, at most
-        private long writing; // number of the file under way, 0 if there is none
+        // Repeats the current step after a full disk. Null during steps that need no disk space.
+        private @Nullable Runnable repeat;
+        // An upper bound for the disk space that the current step needs.
+        private long needed;
+        // The number of the file being written, or 0 if there is none.
+        private long writing;
         private @Nullable EntryLogWriter writer;
 
         Flush(List<Promise<Void>> waiters, CheckpointedLog.@Nullable Checkpoint checkpoint) {
@@ -337,7 +359,7 @@ public final class Flusher {
             }
         }
 
-        /** Writes everything to new files; those of an attempt before are worthless. */
+        /** Deletes the files of the failed attempt, and writes all entries again to new files. */
         private void startOver() {
             files.forEach(file -> delete(file.number()));
             files.clear();
@@ -354,7 +376,8 @@ public final class Flusher {
                 } else {
                     nextFile(entries, rate);
                 }
-            } catch (BookieException.Damaged damaged) { // the index
+            } catch (BookieException.Damaged damaged) {
+                // The index is damaged.
                 giveUp(damaged);
             }
         }
@@ -365,7 +388,7 @@ public final class Flusher {
 
         private void delete(long number) {
             disk.delete(entryLog.path(number), loop).exceptionally(stays -> {
-                log.debug("entry-log file {} stays until the next start", number, stays);
+                log.debug("cannot delete entry-log file {}; it will be deleted at the next start", number, stays);
                 return null;
             });
         }
@@ -424,10 +447,13 @@ public final class Flusher {
             metrics.slow.took(
                     now - begun,
                     now,
-                    () -> "one of entry-log file %d, which has %d bytes now".formatted(to.number(), to.size()));
+                    () -> "a write to entry-log file %d, which now has %d bytes".formatted(to.number(), to.size()));
         }
 
-        /** As long a pause as the write took leaves the journal half of the disk, a longer one more; none if adds wait for room. */
+        /**
+         * Returns how long to pause after a write. The pause is at least as long as the write, which leaves the journal
+         * at least half of the disk's time. There is no pause if the flush is urgent.
+         */
         private long pause(WriteRateLimiter rate, long bytesOfFile, long writeBegun) {
             long now = loop.clock().nanos();
             long asLong = now - writeBegun;
@@ -447,7 +473,9 @@ public final class Flusher {
             then(entryLog.list(files), listed -> publish());
         }
 
-        /** What is listed stays, whatever comes: where the index has no room, only this is done again. */
+        /**
+         * Adds the files to the index. They are already in the manifest, so only this step is retried on a full disk.
+         */
         private void publish() {
             repeat = null;
             long publishing = loop.clock().nanos();
@@ -488,13 +516,17 @@ public final class Flusher {
                 }
                 try {
                     next.accept(value);
-                } catch (BookieException.Damaged damaged) { // the index
+                } catch (BookieException.Damaged damaged) {
+                    // The index is damaged.
                     giveUp(damaged);
                 }
             });
         }
 
-        /** True once the store was closed under this flush, which then ends where it is, as in a crash. */
+        /**
+         * Abandons this flush if the flusher has been closed or has failed, and returns whether it has. As after a
+         * crash, the next start cleans up.
+         */
         private boolean isOver() {
             if (failure != null) {
                 dropFile();
@@ -515,14 +547,15 @@ public final class Flusher {
                     return;
                 }
                 if (writer != null) {
-                    delete(writer.number()); // which leaves room for a restart, if it comes to that
+                    // Deleting the partial file frees space, which a restart may need.
+                    delete(writer.number());
                 }
                 dropFile();
-                // The failure itself counts, since room may have come meanwhile; the room that is left where the disk
-                // cannot tell.
+                // Check the exception type first, because space may have been freed since. The free space is the
+                // fallback for errors that are not recognized as a full disk.
                 if (Futures.cause(problem) instanceof DiskFullException || (room != null && room < needed)) {
                     waitForRoom(room, retry);
-                } else if (diskFailed(problem)) {
+                } else if (canContinueOnOtherDisks(problem)) {
                     startOver();
                 } else {
                     ended(this, problem);
@@ -530,8 +563,8 @@ public final class Flusher {
             });
         }
 
-        /** Whether that is why, and the others go on without that disk. */
-        private boolean diskFailed(Throwable problem) {
+        /** Returns whether the failure was caused by a disk that the bookie can continue without. */
+        private boolean canContinueOnOtherDisks(Throwable problem) {
             return writing > 0
                     ? entryLog.giveUpDisk(writing, problem)
                     : files.stream().anyMatch(file -> entryLog.isOnFailedDisk(file.number()));
@@ -540,7 +573,7 @@ public final class Flusher {
         private void waitForRoom(@Nullable Long room, Runnable retry) {
             if (full == null) {
                 full = new BookieException.Overloaded(
-                        "the entry logs and the index have %s bytes of room on their fullest disk, and a flush needs up to %s; make room there, or raise its quota: until then entries stay in memory and in the journal"
+                        "the fullest disk of the entry logs and the index has %s bytes free, but a flush needs up to %s; free up space there, or raise its quota: until then entries stay in memory and in the journal"
                                 .formatted(room == null ? "too few" : room, needed));
                 metrics.blocked.set(1);
                 log.warn("{}", full.getMessage());

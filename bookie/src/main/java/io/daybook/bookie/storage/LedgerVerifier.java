@@ -75,7 +75,7 @@ public final class LedgerVerifier {
     private void onPage(long[] ids) {
         page = ids;
         position = 0;
-        // A bookie that joined a long ledger late has a large gap before its first entry.
+        // A bookie that joined a long ledger late has a large gap before its first entry, so widen an empty range.
         pageSize = ids.length == 0 ? Math.min(pageSize, Long.MAX_VALUE / 2) * 2 : IDS_PER_PAGE;
         advance();
     }

@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the ledgers that lose entries with whole files, so that copies are asked for at once: files of a disk that has failed, or that are gone. The index still
- * knows what was in them. Belongs to the flush loop.
+ * Finds the ledgers that had entries in files that are missing or on a failed disk, so that their re-replication can be
+ * requested immediately. The index still lists the contents of those files. Belongs to the flush loop.
  */
 final class LossSearch {
     private static final Logger LOG = LoggerFactory.getLogger(LossSearch.class);
-    private static final int PAGE = 1000; // ledgers
-    // After each loss that is told: others have to be asked for its copies
+    private static final int PAGE = 1000;
+    // The pause after each reported ledger, which limits the rate of repair requests.
     private static final Duration PAUSE = Duration.ofMillis(5);
 
     private final Loop loop;
@@ -28,11 +28,16 @@ final class LossSearch {
     private final EntryReader index;
     private final LongConsumer damaged;
 
-    private final TreeSet<Long> found = new TreeSet<>(); // files that cannot be read and were not searched for yet
+    // Unreadable files whose ledgers have not been searched for yet.
+    private final TreeSet<Long> found = new TreeSet<>();
     private boolean searching;
     private boolean closed;
 
-    /** @param damaged told of each ledger, on the flush loop; maybe several times */
+    /**
+     * Creates a search.
+     *
+     * @param onDamaged called on the flush loop for each affected ledger, possibly several times
+     */
     LossSearch(Loop loop, EntryLog entryLog, EntryReader index, LongConsumer damaged) {
         this.loop = loop;
         this.entryLog = entryLog;
@@ -44,7 +49,7 @@ final class LossSearch {
         closed = true;
     }
 
-    /** Looks at the files of the disks that have failed: one that takes no writes any more may still give what it has. */
+    /** Checks the files on all failed disks. A disk that rejects writes may still be readable. */
     void lookAtFailedDisks() {
         look(entryLog.files().stream()
                 .map(ListedFile::number)
@@ -52,7 +57,7 @@ final class LossSearch {
                 .toList());
     }
 
-    /** Looks which of {@code files} cannot be read, and then for what was in them. */
+    /** Checks which of {@code files} are unreadable, and reports the ledgers that have entries in them. */
     void look(List<Long> files) {
         look(files, 0);
     }
@@ -113,10 +118,10 @@ final class LossSearch {
             return;
         }
         if (failure != null) {
-            LOG.warn("the index cannot say which ledgers were in the lost files {}: {}", files, failure.getMessage());
+            LOG.warn("cannot determine from the index which ledgers were in the lost files {}: {}", files, failure.getMessage());
         } else if (ledgers > 0) {
             LOG.error(
-                    "{} ledgers have entries in {} files that cannot be read; their copies are asked for",
+                    "{} ledgers have entries in {} files that cannot be read; requesting their re-replication",
                     ledgers,
                     files.size());
         }

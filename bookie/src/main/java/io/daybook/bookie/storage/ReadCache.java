@@ -10,25 +10,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What reads brought from files, bounded in bytes; the oldest blocks go first, those used meanwhile get a second round. Owner of its blocks.
- * One loop only.
+ * An off-heap cache of blocks read from the entry logs, bounded in bytes. It uses second-chance eviction: the oldest
+ * block is evicted first, unless it was used since it was last considered. The cache owns its blocks. Not thread-safe.
  */
 final class ReadCache {
     private final long bytesMax;
     private final Map<Long, List<FetchedBlock>> ledgers = new LinkedHashMap<>();
-    private final ArrayDeque<FetchedBlock> queue = new ArrayDeque<>(); // also blocks that left ledgers already
+    // All blocks in eviction order.
+    private final ArrayDeque<FetchedBlock> queue = new ArrayDeque<>();
     private long bytes;
 
     ReadCache(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    /** Memory of all blocks. */
+    /** Returns the memory usage of all blocks in bytes. */
     long bytes() {
         return bytes;
     }
 
-    /** The block that holds an entry, or null. */
+    /** Returns the block that contains an entry, or null. */
     @Nullable
     FetchedBlock find(long ledgerId, long entryId) {
         List<FetchedBlock> blocks = ledgers.get(ledgerId);
@@ -48,7 +49,7 @@ final class ReadCache {
         return block == null ? null : block.copy(entryId, buffers);
     }
 
-    /** Takes {@code block} over; larger than the cache, it is released at once. */
+    /** Adds a block and takes ownership of it. A block that is larger than the cache is released immediately. */
     void add(FetchedBlock block) {
         if (block.size() > bytesMax) {
             block.release();
@@ -72,7 +73,7 @@ final class ReadCache {
         bytes += block.size();
     }
 
-    /** Drops what could hold an old copy of an entry that was written again. */
+    /** Evicts the blocks that contain an old copy of an entry that has been rewritten. */
     void rewritten(long ledgerId, long entryId) {
         List<FetchedBlock> blocks = ledgers.isEmpty() ? null : ledgers.get(ledgerId);
         if (blocks != null) {

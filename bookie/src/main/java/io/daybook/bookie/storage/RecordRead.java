@@ -13,17 +13,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects entries at equal distances, from memory as long as they are there, else by fetches, one after the other. Owner of what it collected.
+ * One multi-entry read. It collects entries at a fixed stride, from the caches where possible and otherwise by
+ * sequential disk fetches. It owns the collected buffers until it completes.
  *
- * <p>What stands in a write cache is copied. What a fetch brought is passed on as it is, a run of records in one piece: the answer shares the memory of the
- * block, which therefore lives until the answer is sent. So that a peer that takes its time cannot hold much more than it was sent, an answer shares a block
- * of which it has an eighth, and copies less.
+ * <p>Entries in a write cache are copied. Adjacent records from a fetched block are passed on as one slice without
+ * copying, so the block stays in memory until the response is sent. To prevent a slow client from pinning much more
+ * memory than it receives, a response that uses less than an eighth of a block copies the data instead.
  */
 final class RecordRead {
-    private static final int COPIED_RECORD_BYTES = 4096; // a single record below this is cheaper copied
+    // A slice smaller than this is cheaper to copy than to share.
+    private static final int COPIED_RECORD_BYTES = 4096;
     private static final int OWN_BYTES = 64 << 10;
-    private static final int PARTS_MAX = 1024; // of one answer
-    private static final int SHARED_FROM = 8; // an answer with less than this part of a block copies it
+    // The maximum number of slices in one response.
+    private static final int PARTS_MAX = 1024;
+    // A response shares a block only if it uses at least 1/8 of it.
+    private static final int SHARED_FROM = 8;
 
     private final CacheShard shard;
     private final ByteBufAllocator buffers;
@@ -31,18 +35,20 @@ final class RecordRead {
     private final Promise<StoredRecords> result;
     private final List<ByteBuf> parts = new ArrayList<>();
 
-    private @Nullable ByteBuf own; // copies not yet among the parts
+    // The buffer that copied records are appended to. It is not in parts yet.
+    private @Nullable ByteBuf own;
     private long next;
     private int count;
     private long bytes;
     private boolean full;
-    private int shared; // bytes of the block being taken from
+    // The number of bytes that are shared with the current block.
+    private int shared;
 
     /**
-     * What is asked for.
+     * The parameters of a read.
      *
-     * @param headBytes what an answer takes beside each body, to be counted
-     * @param ahead whether to fetch more than is asked for once a reader goes in order: for those that ask for one batch at a time
+     * @param headBytes the per-entry overhead in the response, which counts towards {@code bytesMax}
+     * @param ahead whether to read ahead for a sequential reader, which helps clients that request one batch at a time
      */
     record Wanted(long ledgerId, long first, int stride, int countMax, long bytesMax, int headBytes, boolean ahead) {}
 
@@ -88,7 +94,8 @@ final class RecordRead {
             take(block, current ? Math.max(next, shard.lastUnwritten(wanted.ledgerId, next)) : next);
             resume();
         } else if (count > 0 || outcome instanceof ReadOutcome.Missing) {
-            finish(); // what stands behind a bad entry is for another request
+            // Return the entries so far. The client's next request encounters the bad entry.
+            finish();
         } else if (outcome instanceof ReadOutcome.Damaged damaged) {
             result.completeExceptionally(new BookieException.Damaged(
                     "entry %d of ledger %d cannot be read: %s".formatted(next, wanted.ledgerId, damaged.reason()),
@@ -98,7 +105,7 @@ final class RecordRead {
         }
     }
 
-    /** Whether a body of {@code length} bytes still fits, in which case it counts as given. */
+    /** Counts an entry of {@code length} bytes and advances to the next id. Returns false if the entry does not fit. */
     private boolean accept(int length) {
         long size = (long) wanted.headBytes + length;
         if (count > 0 && bytes + size > wanted.bytesMax) {
@@ -107,11 +114,12 @@ final class RecordRead {
         }
         bytes += size;
         count++;
-        next += wanted.stride; // past the largest id it is negative, which ends the read
+        // An overflow makes the id negative, which ends the read.
+        next += wanted.stride;
         return true;
     }
 
-    /** Takes a copy of an entry from a write cache. Borrows {@code chunk}. */
+    /** Adds a copy of an entry from a write cache. Borrows {@code chunk}. */
     void give(ByteBuf chunk, int index, int length) {
         long id = next;
         if (accept(length)) {
@@ -121,13 +129,15 @@ final class RecordRead {
         }
     }
 
-    /** Takes entries from {@code block}, which has the next one, without looking elsewhere up to entry {@code last}. */
+    /** Adds entries from {@code block}, which contains the next entry, up to at most entry {@code last}. */
     private void take(FetchedBlock block, long last) {
         int partsBefore = parts.size();
         shared = 0;
         int at = block.indexOf(next);
-        int from = at; // first of the piece that is being collected
-        int end = at; // behind its last
+        // The position of the first record of the current slice.
+        int from = at;
+        // The position after its last record.
+        int end = at;
         while (next <= last && at >= 0 && wantsMore() && accept(block.length(at))) {
             if (at != end || (end > from && !block.adjacent(end - 1))) {
                 pass(block, from, end - 1);
@@ -144,7 +154,7 @@ final class RecordRead {
         }
     }
 
-    /** Copies the parts from the one at {@code from} on, so that none shares memory. */
+    /** Replaces the parts from index {@code from} on with copies, so that they no longer pin a block. */
     private void copyParts(int from) {
         endOwn();
         List<ByteBuf> last = parts.subList(from, parts.size());

@@ -19,36 +19,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads all entry logs again and again, so that what the disk has damaged is found while other bookies still have it (R84).
+ * Continuously rereads all entry logs in the background, to find disk corruption while other bookies still have intact
+ * copies (R84).
  *
- * <p>It goes from file to file and reads each block in which something counts, at a pace at which all are read within {@link #PERIOD}, but not slower than {@link
- * #BYTES_MIN} a second. Belongs to the flush loop.
+ * <p>It reads every block that has a current entry, one file after another. The rate is chosen to cover all files
+ * within {@link #PERIOD}, but is at least {@link #BYTES_PER_SECOND_MIN}. Belongs to the flush loop.
  */
 final class Scrub {
     private static final Logger log = LoggerFactory.getLogger(Scrub.class);
     private static final Duration PERIOD = Duration.ofDays(7);
-    private static final long BYTES_MIN = 1 << 20; // a second
-    private static final Duration REST = Duration.ofHours(1); // after all files, and before the first
+    private static final long BYTES_MIN = 1 << 20;
+    // The delay before the first pass and between passes.
+    private static final Duration REST = Duration.ofHours(1);
 
     private static final Duration RETRY = Duration.ofSeconds(10);
 
     private final Loop loop;
     private final EntryLog entryLog;
     private final EntryIndex index;
-    private final LongFunction<EntryReader> readers; // by ledger
+    // Returns the reader for a ledger.
+    private final LongFunction<EntryReader> readers;
     private final LongConsumer damaged;
     private final LossSearch losses;
 
     /** Ledgers with a failed read that is being repeated. */
     private final Set<Long> rechecking = new TreeSet<>();
 
-    private long at; // number of the file that was read last
-    private double rate = BYTES_MIN; // bytes a second, while that is read
+    // The number of the file that is being read, or was read last.
+    private long at;
+    // The read rate for the current file.
+    private double rate = BYTES_MIN;
     private boolean closed;
 
     /**
-     * @param damaged told of each ledger of which something cannot be read, on the flush loop; maybe several times
-     * @param losses looks at files that cannot be read at all
+     * Creates a scrubber.
+     *
+     * @param onDamaged called on the flush loop for each ledger with unreadable entries, possibly several times
+     * @param losses handles files that cannot be read at all
      */
     Scrub(
             Loop loop,
@@ -65,7 +72,7 @@ final class Scrub {
         this.losses = losses;
     }
 
-    /** Begins anywhere, so that restarts leave no file out for long. */
+    /** Starts at a pseudo-random file, so that frequent restarts do not leave the later files unchecked. */
     void start() {
         List<ListedFile> files = entryLog.files();
         if (!files.isEmpty()) {
@@ -120,7 +127,7 @@ final class Scrub {
                 loop.schedule(RETRY.toNanos(), () -> losses.look(List.of(file.number())));
             }
             if (contents == null) {
-                log.warn("entry-log file {} cannot be read again: {}", file.number(), String.valueOf(failure));
+                log.warn("cannot scrub entry-log file {}: {}", file.number(), String.valueOf(failure));
                 loop.execute(this::next);
             } else {
                 read(contents.runs(), 0);
@@ -128,7 +135,7 @@ final class Scrub {
         });
     }
 
-    /** Reads one block after the other; its runs stand side by side from {@code from} on. */
+    /** Verifies the remaining blocks of a file, starting with the block of the run at index {@code from}. */
     private void read(List<EntryRun> runs, int from) {
         int to = from;
         while (to < runs.size() && runs.get(to).blockOffset() == runs.get(from).blockOffset()) {
@@ -138,7 +145,8 @@ final class Scrub {
             return;
         }
         if (from == runs.size()) {
-            loop.execute(this::next); // thousands of files may have nothing to read
+            // Use a new task, because thousands of files with nothing to read would overflow the stack.
+            loop.execute(this::next);
             return;
         }
         int following = to;
@@ -154,8 +162,8 @@ final class Scrub {
                     break;
                 }
             }
-        } catch (BookieException.Damaged index) {
-            log.warn("the index cannot say what to read again: {}", index.getMessage());
+        } catch (BookieException.Damaged failure) {
+            log.warn("cannot scrub a block, because the index cannot be read: {}", failure.getMessage());
         }
         if (first == null) {
             loop.execute(() -> read(runs, following));
@@ -169,7 +177,10 @@ final class Scrub {
         });
     }
 
-    /** Tells what is wrong with the block that an entry is in, null if nothing; what is wrong once may be so for want of files or memory. */
+    /**
+     * Reads the block that contains an entry, and passes a description of its damage, or null, to {@code callback}. If
+     * {@code mayRetry} is set, a failed read is repeated, because it may be due to a lack of descriptors or memory.
+     */
     private void verify(long ledgerId, long entry, long bytes, boolean mayRetry, Consumer<@Nullable String> verdict) {
         readers.apply(ledgerId).fetch(ledgerId, entry, entry, bytes, loop, fetched -> {
             if (fetched.block() != null) {

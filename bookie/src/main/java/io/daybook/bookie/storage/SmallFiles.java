@@ -7,19 +7,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the small entry-log files that a round of compaction merges: the smallest first, as long as that at least halves their number. It may not, since a
- * new file has only what was copied between two flushes: little, where the write cache or the ledgers are small. Belongs to the flush loop.
+ * Selects the small entry logs that a round of compaction merges, smallest first.
+ *
+ * <p>Merging continues only while it at least halves the number of small files. That is not guaranteed, because a new
+ * file holds only what was copied between two flushes, which is little if the write cache or the ledgers are small.
+ * Belongs to the flush loop.
  */
 final class SmallFiles {
     private static final long SIZE_MAX = 16 << 20;
     private static final int WORTH_MERGING = 16;
 
     private final ArrayDeque<ListedFile> waiting = new ArrayDeque<>();
-    private int unmergeable; // so many were left when merging did not pay
-    private long newest; // file at the last look; −1 before the first of a round
-    private int taken; // since a small file was made
+    // The number of small files that remained when merging last proved ineffective.
+    private int unmergeable;
+    // The newest file number at the previous call of next, or -1 at the start of a round.
+    private long newest;
+    // The number of files selected since a flush last created a small file.
+    private int taken;
 
-    /** Begins a round, in which nothing else is to be done about the files {@code alive}. */
+    /** Starts a round. {@code alive} are the files that compaction has not selected for their dead data. */
     void begin(List<ListedFile> alive) {
         List<ListedFile> small = alive.stream()
                 .filter(SmallFiles::isSmall)
@@ -27,14 +33,15 @@ final class SmallFiles {
                 .toList();
         stop();
         newest = -1;
-        taken = 2; // the first flush may be due anyway
+        // Allow for one new small file, because the first flush may have been due anyway.
+        taken = 2;
         unmergeable = Math.min(unmergeable, small.size());
         if (small.size() >= unmergeable + WORTH_MERGING) {
             waiting.addAll(small);
         }
     }
 
-    /** The next file to empty, or null; {@code listed} are all that there are now, ascending. */
+    /** Returns the next file to merge, or null. {@code listed} are all current files in ascending order. */
     @Nullable
     ListedFile next(List<ListedFile> listed) {
         if (waiting.isEmpty()) {
@@ -46,7 +53,8 @@ final class SmallFiles {
                         .filter(file -> file.number() > newest && isSmall(file))
                         .count();
         if (2 * made > taken) {
-            unmergeable = Integer.MAX_VALUE; // the next round counts them
+            // The next round lowers this to the actual number of small files.
+            unmergeable = Integer.MAX_VALUE;
             stop();
             return null;
         }
@@ -55,7 +63,7 @@ final class SmallFiles {
         return waiting.remove();
     }
 
-    /** Offers no further file in this round. */
+    /** Selects no more files in this round. */
     void stop() {
         waiting.clear();
     }

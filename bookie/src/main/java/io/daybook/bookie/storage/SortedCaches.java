@@ -11,27 +11,37 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A walk over frozen write caches by ledger: first what is known of the ledger, then its entries in order. Flush loop only.
+ * Iterates over frozen write caches in the order of an entry log: by ledger id, and for each ledger first its note (its
+ * state) and then its entries by id. Used only on the flush loop.
  *
- * <p>Entries that came in order, with none of another ledger between them, stand side by side already: they are taken together.
+ * <p>Entries that arrived in order, without entries of other ledgers in between, are already adjacent in memory and are
+ * copied in bulk.
  */
 final class SortedCaches {
-    /** Records brought into the processor's caches together. */
+    /** The number of records that are prefetched into the CPU cache together. */
     private static final int TOUCHED = 16;
 
-    private static final int TOUCHED_BYTES = 2048; // of a record: beyond, the processor has seen where it goes
+    // The bytes prefetched per record. The hardware prefetcher handles the rest.
+    private static final int TOUCHED_BYTES = 2048;
     private static final int CACHE_LINE = 64;
 
     private final List<Source> sources = new ArrayList<>();
 
     private int at;
-    private int ahead; // entries of the walk whose records were touched
-    private long touched; // of no use but that the look at it cannot be left out
-    private EntryTable.@Nullable Walk walk; // at the next entry; null while at the note of a ledger
+    // The number of upcoming entries that have already been prefetched.
+    private int ahead;
+    // Accumulates the prefetched bytes, so that the JIT compiler cannot remove the loads.
+    private long touched;
+    // Positioned at the next entry, or null if the ledger's note comes next.
+    private EntryTable.@Nullable Walk walk;
 
     private record Source(long ledgerId, WriteCache cache, CachedLedger ledger) {}
 
-    /** @param inFiles whether files may have something of a ledger: else its deletion need not be written */
+    /**
+     * Creates an iterator.
+     *
+     * @param inFiles tests whether any file may hold data of a ledger; if not, its deletion need not be written
+     */
     SortedCaches(List<WriteCache> caches, LongPredicate inFiles) {
         for (WriteCache cache : caches) {
             for (long ledgerId : cache.ledgerIds()) {
@@ -48,7 +58,7 @@ final class SortedCaches {
         return at >= sources.size();
     }
 
-    /** Adds what comes next to a file: a note, or entries that stand side by side, as many as one block has room for. */
+    /** Adds the next item to a file: either a note, or as many adjacent entries as fit into the current block. */
     void addTo(EntryLogWriter writer) {
         Source source = sources.get(at);
         EntryTable.Walk entries = walk;
@@ -63,8 +73,8 @@ final class SortedCaches {
     }
 
     /**
-     * Looks at the next few records, which stand anywhere in memory, without anything else in between: so the processor fetches them together, and copies need not
-     * wait for each by itself.
+     * Prefetches the next few records, which are scattered in memory. Loading them in a tight loop lets the CPU overlap
+     * the cache misses, instead of stalling once per copy.
      */
     private void touch(Source source, EntryTable.Walk entries) {
         ahead = TOUCHED - 1;
@@ -83,7 +93,7 @@ final class SortedCaches {
         touched += sum;
     }
 
-    /** @return whether the walk is at a further entry */
+    /** Copies adjacent entries, and returns whether the ledger has more entries. */
     private boolean addEntries(Source source, EntryTable.Walk entries, EntryLogWriter writer) {
         long first = entries.place();
         if (ahead-- == 0) {

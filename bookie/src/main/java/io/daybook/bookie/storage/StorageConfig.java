@@ -9,16 +9,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Where entries are kept and with how much memory: section {@code bookie.storage}.
+ * The entry storage settings of a bookie, from the section {@code bookie.storage} of the configuration file.
  *
- * @param directories data folders, one per device; the first also holds the index
- * @param writeCache memory of all write caches together: more lets a flush sort more, and a stall of the disk last longer
- * @param readCache memory of all read caches together
- * @param readAhead most that is fetched ahead for a reader that goes in order
- * @param indexCache memory of the index, RocksDB's cache and buffers
- * @param fileSizeMax an entry-log file is closed when it reaches this
- * @param flushInterval how long an entry stays in memory at most; bounds what a start has to replay
- * @param openFiles how many entry-log files each read loop keeps open; not a setting, but as the limit of the process allows
+ * @param directories the data directories, one per device; the first also holds the index
+ * @param writeCache the total size of the write caches; a larger cache lets a flush sort more entries, and absorbs
+ *     longer disk stalls
+ * @param readCache the total size of the read caches
+ * @param readAhead the maximum number of bytes prefetched for a sequential reader
+ * @param indexCache the memory for the index, which covers RocksDB's cache and write buffers
+ * @param fileSizeMax the size at which an entry log is closed
+ * @param flushInterval the maximum time that an entry stays in the write cache, which limits journal replay at startup
+ * @param openFiles the number of entry logs that each read loop keeps open; derived from the process's limit on open
+ *     files, not read from the configuration file
  */
 public record StorageConfig(
         List<Path> directories,
@@ -30,7 +32,8 @@ public record StorageConfig(
         Duration flushInterval,
         int openFiles) {
 
-    private static final int OPEN_FILES = 128; // per read loop
+    // The default per read loop.
+    private static final int OPEN_FILES = 128;
     private static final DataSize INDEX_CACHE_MIN = DataSize.mebibytes(8);
     private static final DataSize INDEX_CACHE_MAX = DataSize.gibibytes(16);
     private static final DataSize FILE_SIZE_MAX = DataSize.gibibytes(1);
@@ -46,7 +49,7 @@ public record StorageConfig(
 
     public StorageConfig {
         directories = List.copyOf(directories);
-        Check.argument(!directories.isEmpty(), "entries need at least one directory");
+        Check.argument(!directories.isEmpty(), "at least one storage directory is required");
         Check.argument(
                 readAhead.compareTo(readCache) <= 0,
                 "read-ahead is %s but must fit into read-cache, %s",
@@ -72,17 +75,29 @@ public record StorageConfig(
         this(directories, writeCache, readCache, readAhead, indexCache, fileSizeMax, flushInterval, OPEN_FILES);
     }
 
-    /** These settings with at most {@code max} open files per read loop. */
+    /** Returns a copy that keeps at most {@code max} files open per read loop. */
     public StorageConfig withOpenFiles(int max) {
         return toBuilder().openFiles(Math.min(max, openFiles)).build();
     }
 
-    /** As {@link #from(ConfigSection, Path, DataSize, DataSize, DataSize)} with 64 MiB for the index. */
+    /**
+     * Reads the configuration from {@code section}, with a default index cache of 64 MiB.
+     *
+     * @see #from(ConfigSection, Path, DataSize, DataSize, DataSize)
+     */
     public static StorageConfig from(ConfigSection section, Path directory, DataSize writeCache, DataSize readCache) {
         return from(section, directory, writeCache, readCache, DataSize.mebibytes(64));
     }
 
-    /** The settings of {@code section}; entries go to {@code directory} unless it says otherwise, caches get the given sizes unless it does. */
+    /**
+     * Reads the configuration from {@code section}, to which invalid values are reported.
+     *
+     * @param section the section {@code bookie.storage}
+     * @param directory the default data directory
+     * @param writeCache the default size of the write cache
+     * @param readCache the default size of the read cache
+     * @param indexCache the default size of the index cache
+     */
     public static StorageConfig from(
             ConfigSection section, Path directory, DataSize writeCache, DataSize readCache, DataSize indexCache) {
         List<Path> directories = section.paths("directories", List.of(directory));
@@ -105,19 +120,19 @@ public record StorageConfig(
                 OPEN_FILES);
     }
 
-    /** The same over these directories. */
+    /** Returns a copy with the given data directories. */
     public StorageConfig with(List<Path> others) {
         return toBuilder().directories(others).build();
     }
 
-    /** The folders of the entry logs. */
+    /** Returns the directories of the entry logs. */
     List<Path> entryDirectories() {
         return directories.stream()
                 .map(directory -> new Layout(directory, directory).entries())
                 .toList();
     }
 
-    /** The folder of the index. */
+    /** Returns the directory of the index. */
     public Path indexDirectory() {
         return new Layout(directories.get(0), directories.get(0)).index();
     }

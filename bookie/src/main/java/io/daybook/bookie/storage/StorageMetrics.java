@@ -6,7 +6,7 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.SlowCalls;
 import io.daybook.base.metrics.Timer;
 
-/** What an entry store measures. The fields are the flush loop's; other loops have meters of their own. */
+/** The metrics of an entry store. The fields are updated on the flush loop, and other loops get their own instances. */
 final class StorageMetrics {
     final Timer flush;
     final Timer write;
@@ -36,17 +36,17 @@ final class StorageMetrics {
         slow = new SlowCalls(metrics.gauge("daybook.entrylog.slow"), "writes to entry logs");
     }
 
-    /** Meters for the caches of one more owner loop. */
+    /** Creates the cache metrics for one owner loop. */
     Caches caches(long writeBytesMax) {
         return new Caches(metrics, writeBytesMax);
     }
 
-    /** A meter for one more read loop. */
+    /** Creates the read timer for one read loop. */
     Timer diskReads() {
         return metrics.timer("daybook.disk.read.seconds");
     }
 
-    /** Meters of one owner loop's caches, and of that loop. */
+    /** The cache metrics of one owner loop, which are updated on that loop. */
     static final class Caches {
         final Gauge writeBytes;
         final Gauge readBytes;

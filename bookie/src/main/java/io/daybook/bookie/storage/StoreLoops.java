@@ -4,10 +4,10 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 
 /**
- * The loops a store runs on.
+ * The loops on which an entry store runs.
  *
- * @param owners own ledgers and their caches; never blocked by the store
- * @param flush writes entry logs and the index; may block
- * @param readers look up and fetch; may block
+ * @param owners the loops that own the ledgers and their caches; the store never blocks them
+ * @param flush the loop that writes the entry logs and the index; may block
+ * @param readers the loops that query the index and read entry logs; may block
  */
 public record StoreLoops(Loops owners, Loop flush, Loops readers) {}

@@ -14,25 +14,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds records of the journal to the store again, in order; a journal larger than the write caches makes them flush meanwhile. Nothing is
- * released before {@link #finish}.
+ * Applies replayed journal records to the entry store, in order. If the records exceed the write caches, the caches are
+ * flushed during the replay. The journal is not released before {@link #finish}.
  *
- * <p><b>Threads.</b> Belongs to the loop that began it. <b>Buffers.</b> Records taken over are released.
+ * <p>Thread safety: belongs to the loop that created it, the replay loop. Records are passed to their ledgers' loops in
+ * batches.
  */
 public final class StoreReplay {
-    /** Bytes that may be on their way to the owner loops. */
+    /** The number of bytes in flight to the owner loops above which the replay has to wait. */
     private static final long UNDER_WAY_MAX = 8 << 20;
 
-    private static final int TOGETHER = 256; // records that go over in one task
+    // The number of records passed to an owner loop in one task.
+    private static final int TOGETHER = 256;
 
     private final TieredEntryStore store;
     private final Flusher flusher;
     private final Loop loop;
     private final List<Feed> feeds = new ArrayList<>();
 
-    private long underWay; // replay's loop
-    private @Nullable Promise<Void> room; // replay's loop; completes when less is under way
-    private @Nullable Throwable failure; // replay's loop
+    private long underWay;
+    // Completes when enough of the bytes in flight have been applied.
+    private @Nullable Promise<Void> room;
+    private @Nullable Throwable failure;
 
     private record Item(Kind kind, long ledgerId, long entryId, ByteBuf payload) {
         long bytes() {
@@ -50,9 +53,10 @@ public final class StoreReplay {
     }
 
     /**
-     * Takes one record, and {@code payload}, over.
+     * Applies one record, and takes ownership of {@code payload}.
      *
-     * @return null to go on at once, else go on when it completes; it fails if the store cannot write
+     * @return null to continue immediately, or a promise that the caller must wait for; it fails if the store cannot
+     *     write
      */
     public @Nullable Promise<Void> record(Kind kind, long ledgerId, long entryId, ByteBuf payload) {
         Item item = new Item(kind, ledgerId, entryId, payload);
@@ -79,8 +83,8 @@ public final class StoreReplay {
     }
 
     /**
-     * Completes, on the replay's loop, once all records are in synced files (R33). From then on flushes release {@code journal}; the first of them,
-     * which is part of this, releases what was replayed.
+     * Flushes all replayed records to synced files (R33), and completes on the replay loop. This flush releases the
+     * replayed part of {@code journal}, and later flushes keep releasing it.
      */
     public Promise<Void> finish(CheckpointedLog journal) {
         Promise<Void> done = loop.promise();
@@ -96,7 +100,7 @@ public final class StoreReplay {
             room = loop.promise();
             Futures.whenDone(room, loop, (less, problem) -> drained(journal, done));
         } else {
-            store.release(journal);
+            store.setJournal(journal);
             done.follow(flusher.flush(loop));
         }
     }
@@ -115,10 +119,11 @@ public final class StoreReplay {
         }
     }
 
-    /** What waits for one owner loop, in order; belongs to that loop, but for what is not sent there yet. */
+    /** The ordered queue of records for one owner loop. It belongs to that loop, except for the unsent batch. */
     private final class Feed {
         private final CacheShard shard;
-        private List<Item> next = new ArrayList<>(TOGETHER); // replay's loop
+        // The unsent batch, which belongs to the replay loop.
+        private List<Item> next = new ArrayList<>(TOGETHER);
         private final ArrayDeque<Item> items = new ArrayDeque<>();
         private boolean waits;
         private @Nullable Throwable problem;
@@ -127,7 +132,7 @@ public final class StoreReplay {
             this.shard = shard;
         }
 
-        /** On replay's loop. */
+        /** Sends the current batch to the owner loop. Called on the replay loop. */
         void send() {
             if (!next.isEmpty()) {
                 List<Item> sent = next;

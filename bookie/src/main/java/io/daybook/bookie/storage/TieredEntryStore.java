@@ -38,13 +38,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Entries in memory first, then sorted in entry-log files with an index over them.
+ * The bookie's {@link EntryStore}. Entries go into a write cache first, and are later flushed in sorted order to entry
+ * logs, which an index covers.
  *
- * <p>To start: {@link #open}, feed the journal to {@link #replay}, {@link StoreReplay#finish} it with the journal opened for writing, and only then
- * register (R33, R39). To stop in order: {@link #close}. After a crash the same start makes everything good.
+ * <p>To start, call {@link #open}, pass the journal's records to {@link #replay}, open the journal for writing, and
+ * call {@link StoreReplay#finish}. Only then may the bookie register (R33, R39). The same sequence recovers from a
+ * crash. To stop gracefully, call {@link #close}.
  *
- * <p><b>Threads.</b> As {@link EntryStore} says. Each owner loop has its own caches, of an equal share of the memory. <b>Failure.</b> When a flush fails,
- * {@code onFailure} is told once, on the flush loop; what is stored can still be read, and puts are refused when the caches are full.
+ * <p><b>Threads.</b> See {@link EntryStore}. Each owner loop has its own caches, with an equal share of the memory.
+ *
+ * <p><b>Failure.</b> If a flush fails, {@code onFailure} is called once, on the flush loop. Stored entries remain
+ * readable, and puts are rejected once the caches are full.
  */
 public final class TieredEntryStore implements EntryStore {
     private static final Logger log = LoggerFactory.getLogger(TieredEntryStore.class);
@@ -57,10 +61,14 @@ public final class TieredEntryStore implements EntryStore {
     private final List<CacheShard> shards;
     private final ByteBufAllocator buffers;
     private final Compaction compaction;
-    private final LongFunction<EntryReader> readerOf; // by ledger
-    private @Nullable Scrub scrub; // flush loop
-    private @Nullable LossSearch losses; // flush loop
-    private volatile boolean suspect; // files were lost, and nobody knows of which ledgers: absence proves nothing
+    // Returns the reader for a ledger.
+    private final LongFunction<EntryReader> readerOf;
+    // Used only on the flush loop.
+    private @Nullable Scrub scrub;
+    // Used only on the flush loop.
+    private @Nullable LossSearch losses;
+    // Whether data of unknown ledgers may have been lost, so that no entry may be reported as absent.
+    private volatile boolean suspect;
 
     private TieredEntryStore(
             StorageConfig config,
@@ -106,14 +114,15 @@ public final class TieredEntryStore implements EntryStore {
     }
 
     /**
-     * Opens the store in the directories of {@code config}, tidies up after a crash, and brings {@code index} up to date, or makes it anew if it does not fit
-     * the files.
+     * Opens the store, cleans up after a crash, and brings {@code index} up to date. The index is rebuilt if it does
+     * not match the entry logs.
      *
-     * @param index stays the caller's, who closes it after the store
-     * @param buffers for what reads return
-     * @param onFailure told when nothing can be written any more and the bookie must stop
-     * @param metrics gets the meters of caches, flushes and disk reads
-     * @return completes on {@code caller}; fails with BookieException.Refused when the directories cannot be used
+     * @param index the index, which the caller must close after the store
+     * @param buffers allocates the buffers that reads return
+     * @param onFailure called when the store can no longer write, so that the bookie must stop
+     * @param metrics the registry for the metrics of caches, flushes and disk reads
+     * @return a promise that completes on {@code caller}, or fails with {@link BookieException.Refused} if the
+     *     directories cannot be used
      */
     public static Promise<TieredEntryStore> open(
             StorageConfig config,
@@ -145,7 +154,7 @@ public final class TieredEntryStore implements EntryStore {
                     opened.completeExceptionally(failure);
                 } else if (failure != null) {
                     opened.completeExceptionally(new BookieException.Refused(
-                            "the entry logs in %s cannot be opened: %s; see to the disk, then start again"
+                            "the entry logs in %s cannot be opened: %s; check the disk, then start again"
                                     .formatted(
                                             config.directories(),
                                             failure instanceof IOException io
@@ -158,15 +167,10 @@ public final class TieredEntryStore implements EntryStore {
         return opened;
     }
 
-    /** As above, with meters that nobody reads. */
-    public static Promise<TieredEntryStore> open(
-            StorageConfig config,
-            Disk disk,
-            StoreLoops loops,
-            EntryIndex index,
-            ByteBufAllocator buffers,
-            Consumer<BookieException.Stopped> onFailure,
-            Loop caller) {
+    
+
+    /** Opens the store without exporting its metrics. */
+    public static Promise<TieredEntryStore> open(StorageConfig config, Disk disk, StoreLoops loops, EntryIndex index, ByteBufAllocator buffers, Consumer<BookieException.Stopped> onFailure, Loop caller) {
         return open(config, disk, loops, index, buffers, onFailure, caller, new Metrics());
     }
 
@@ -184,7 +188,7 @@ public final class TieredEntryStore implements EntryStore {
             fits = listed.get(i).number() == known[i];
         }
         if (!fits) {
-            log.warn("the index does not belong to the entry logs and is made anew from {} files", listed.size());
+            log.warn("the index does not match the entry logs; rebuilding it from {} files", listed.size());
             index.clear();
         }
         return publish(index, entryLog, listed.subList(fits ? known.length : 0, listed.size()));
@@ -199,68 +203,80 @@ public final class TieredEntryStore implements EntryStore {
         return done;
     }
 
-    /** However old the file is: it may have been damaged since the last loss, and only the old index knew what it held. */
+    /**
+     * Marks the store as suspect if a file is incomplete. This applies to old files too: the damage may be more recent
+     * than the last handled loss, and only the previous index knew what the file held.
+     */
     private static CompletionStage<Void> noteLoss(FileContents contents, EntryLog entryLog) {
         if (contents.complete()) {
             return CompletableFuture.completedStage(null);
         }
-        log.error("entry-log file {} is lost in part; what is not found here may have been in it", contents.file());
+        log.error("entry-log file {} is partly lost; entries that are not found may have been in it", contents.file());
         return entryLog.suspect() ? CompletableFuture.completedStage(null) : entryLog.markSuspect();
     }
 
-    /** Begins to feed the journal; called on, and belonging to, {@code caller}. */
+    /** Starts a journal replay. Must be called on {@code caller}, to which the result belongs. */
     public StoreReplay replay(Loop caller) {
         return new StoreReplay(this, flusher, shards, caller);
     }
 
-    void release(CheckpointedLog journal) {
-        loops.flush().execute(() -> flusher.release(journal));
+    void setJournal(CheckpointedLog journal) {
+        loops.flush().execute(() -> flusher.setJournal(journal));
     }
 
-    /** Completes on {@code caller} once all that was put before is in synced files; fails with BookieException.Stopped. Safe from any loop. */
+    /**
+     * Flushes the write caches. Completes on {@code caller} once all earlier puts are in synced files. Fails with
+     * {@link BookieException.Stopped}, or with {@link BookieException.Overloaded} while a disk is full. May be called
+     * from any loop.
+     */
     public Promise<Void> flush(Loop caller) {
         return flusher.flush(caller);
     }
 
     /**
-     * Notes that entries or fences of this bookie may have been lost: until {@link #clearSuspect}, also after restarts, what is not found is answered as
-     * damaged, and every ledger is loaded as suspect (R79, R81). Completes on {@code caller} when that is durable.
+     * Records that this bookie may have lost entries or fences. Until {@link #clearSuspect} is called, even across
+     * restarts, entries that are not found are reported as damaged, and every ledger is loaded as suspect (R79, R81).
+     * Completes on {@code caller} when the flag is durable.
      */
     public Promise<Void> markSuspect(Loop caller) {
         suspect = true;
-        return noted(entryLog::markSuspect, caller);
+        return onFlushLoop(entryLog::markSuspect, caller);
     }
 
     /**
-     * Ends that: every ledger that may have lost something is suspect by itself, durably, so that new ones are as good as any (R80). Completes on {@code
-     * caller} when that is durable.
+     * Clears the store-wide suspect flag, so that new ledgers work normally (R80). Every affected ledger must already
+     * be durably marked as suspect. Completes on {@code caller} when the change is durable.
      */
     public Promise<Void> clearSuspect(Loop caller) {
-        Promise<Void> noted = noted(
+        Promise<Void> cleared = onFlushLoop(
                 () -> {
                     keepIndex();
                     return entryLog.clearSuspect();
                 },
                 caller);
-        return noted.thenRun(() -> suspect = false);
+        return cleared.thenRun(() -> suspect = false);
     }
 
-    /** A damaged file that a crash makes unknown to the index again would count as a new loss. */
+    /**
+     * Syncs the index. If a crash removed a damaged file from the index, the next start would treat it as a new loss.
+     */
     private void keepIndex() {
         try {
             index.sync();
         } catch (BookieException.Damaged unsaved) {
-            log.warn("a crash may make this bookie look for lost ledgers again: {}", unsaved.getMessage());
+            log.warn("cannot sync the index, so a crash may make this bookie scan for lost ledgers again: {}", unsaved.getMessage());
         }
     }
 
-    private Promise<Void> noted(Supplier<CompletionStage<Void>> note, Loop caller) {
+    private Promise<Void> onFlushLoop(Supplier<CompletionStage<Void>> step, Loop caller) {
         Promise<Void> done = caller.promise();
-        loops.flush().execute(() -> done.follow(note.get()));
+        loops.flush().execute(() -> done.follow(step.get()));
         return done;
     }
 
-    /** True if absence proves nothing here, because files are lost. Safe from any loop. */
+    /**
+     * Returns whether data may have been lost, so that no entry may be reported as absent. May be called from any loop.
+     */
     public boolean suspect() {
         return suspect;
     }
@@ -294,7 +310,7 @@ public final class TieredEntryStore implements EntryStore {
 
     @Override
     public boolean put(long ledgerId, long entryId, ByteBuf body, Loop owner) {
-        Check.argument(ledgerId >= 0 && entryId >= 0, "entry %s of ledger %s: ids are 0 or more", entryId, ledgerId);
+        Check.argument(ledgerId >= 0 && entryId >= 0, "entry %s of ledger %s: ids must not be negative", entryId, ledgerId);
         return shard(owner).put(ledgerId, entryId, body);
     }
 
@@ -353,27 +369,32 @@ public final class TieredEntryStore implements EntryStore {
     }
 
     /**
-     * Frees the room of deleted ledgers, as far as that is worth it, and completes with the bytes freed. Fails when that has to wait: for room, for a disk.
+     * Runs a round of compaction to reclaim the space of deleted ledgers, and completes with the number of bytes freed.
+     * Fails if compaction cannot proceed, for example on a full or failed disk.
      *
-     * @param hurried whether room is short
+     * @param urgent whether disk space is low, which makes compaction more aggressive
      */
     public Promise<Long> compact(boolean hurried, Loop caller) {
         Promise<Long> freed = caller.promise();
         if (suspect) {
-            freed.complete(0L); // what is there now may be all there is
+            // After a loss, delete nothing: the remaining files may hold the only copies.
+            freed.complete(0L);
         } else {
             loops.flush().execute(() -> freed.follow(compaction.run(hurried)));
         }
         return freed;
     }
 
-    /** Asks {@code news} before each flush that can wait a little: whatever it finds deleted need not be written. It is called on the flush loop. */
+    /**
+     * Sets a check for deleted ledgers, whose entries then need not be written. It is called on the flush loop before
+     * each flush that is not urgent.
+     */
     public void beforeFlush(Function<Loop, Promise<Void>> news) {
         loops.flush().execute(() -> flusher.ask(news));
     }
 
     /**
-     * Starts to search for damage (R84): by reading everything again in the background, by checking the files of a disk
+     * Starts to search for damage (R84): by rereading all entry logs in the background, by checking the files of a disk
      * that fails, and by repeating any read that fails.
      *
      * @param damaged called on the flush loop for each ledger with unreadable entries, possibly several times
@@ -431,41 +452,44 @@ public final class TieredEntryStore implements EntryStore {
         shard.loop().execute(() -> shard.evict(ledgerId));
     }
 
-    /** The data folders that are written to: without those whose disks have failed. Safe from any loop. */
+    /** Returns the data directories, except those whose disks have failed. May be called from any loop. */
     public List<Path> directories() {
         return entryLog.directories().stream()
                 .map(entries -> Objects.requireNonNull(entries.getParent()))
                 .toList();
     }
 
-    /** Finds out by writing which disks work. Safe from any loop. */
+    /** Tests each disk with a small write, to detect failed ones. May be called from any loop. */
     public void tryDisks() {
         entryLog.doubt();
     }
 
-    /** Lets {@link #compact} end soon, where it is. */
+    /** Makes a running {@link #compact} finish without starting on another file. */
     public void endCompaction() {
         loops.flush().execute(compaction::suspend);
     }
 
-    /** Ids of up to {@code countMax} ledgers above {@code after} of which something is in files, ascending. */
+    /**
+     * Completes with up to {@code countMax} ids above {@code after} of ledgers that have flushed data, in ascending
+     * order.
+     */
     public Promise<long[]> ledgers(long after, int countMax, Loop caller) {
         return readers.get(0).ledgers(after, countMax, note -> true, caller);
     }
 
-    /** As {@link #ledgers}, of those that may have lost something (R81). */
+    /** Like {@link #ledgers}, but lists only suspect ledgers, of which this bookie may have lost data (R81). */
     public Promise<long[]> suspects(long after, int countMax, Loop caller) {
         return readers.get(0).ledgers(after, countMax, note -> note.suspect() == LedgerNote.Suspicion.YES, caller);
     }
 
-    /** Memory of an owner loop's caches, bytes: what the configuration bounds. Called on that loop. */
+    /** Returns the memory used by an owner loop's caches in bytes. Must be called on that loop. */
     public long cacheBytes(Loop owner) {
         return shard(owner).bytes();
     }
 
     /**
-     * Flushes and closes; nothing may be asked meanwhile or later. Completes on {@code caller} when the loops may be closed, also if the flush failed: then
-     * the journal has what is missing.
+     * Flushes and closes the store. No other method may be called from now on. Completes on {@code caller} when the
+     * loops may be closed, even if the flush failed, because the journal still has the unflushed entries.
      */
     public Promise<Void> close(Loop caller) {
         Promise<Void> closed = caller.promise();
@@ -475,7 +499,9 @@ public final class TieredEntryStore implements EntryStore {
         return closed;
     }
 
-    /** Closes without a flush, as a crash would: the journal has what is missing. Otherwise as {@link #close}. */
+    /**
+     * Closes the store like {@link #close}, but without flushing. The next start replays the journal, as after a crash.
+     */
     public Promise<Void> abandon(Loop caller) {
         Promise<Void> closed = caller.promise();
         List<CompletableFuture<Void>> steps = new ArrayList<>();

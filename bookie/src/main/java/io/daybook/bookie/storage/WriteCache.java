@@ -14,29 +14,34 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was put since the last rotation: records of entries in large chunks, per ledger a table of where they stand, and notes.
+ * Holds the entries and ledger state that were written since the last flush began. Entries are stored in large chunks
+ * of direct memory, with one {@link EntryTable} per ledger that locates them.
  *
- * <p>Records are those of the entry log, so that a flush copies many at once where they came in order. One that is larger than a chunk lies across several.
+ * <p>Entries are stored in the entry log's record format, so that a flush can copy adjacent ones in bulk. A record that
+ * is larger than a chunk spans several chunks. The memory comes from the loop's {@link ChunkPool}.
  *
- * <p>Belongs to its owner loop until it is frozen. From then on nobody changes it, and the owner and the flush loop both read it, until the owner {@link
- * #recycle recycles} it. Memory comes from, and is counted by, the loop's {@link ChunkPool}.
+ * <p>Thread safety: belongs to its owner loop until it is frozen for a flush. From then on it is immutable, and both
+ * the owner loop and the flush loop read it, until the owner calls {@link #recycle}.
  */
 final class WriteCache {
-    /** What a ledger costs on the heap, about. */
+    /** The estimated heap usage per ledger. */
     private static final int LEDGER_BYTES = 300;
 
     private static final int LAC_OFFSET = 16;
 
     private final ChunkPool pool;
-    private final List<ByteBuf> taken = new ArrayList<>(); // from the pool
-    private final List<ByteBuf> chunks = new ArrayList<>(); // what places name: those, and a view of each large record
+    // The chunks acquired from the pool.
+    private final List<ByteBuf> taken = new ArrayList<>();
+    // The buffers that locations refer to: the pooled chunks, plus a composite view of each oversized record.
+    private final List<ByteBuf> chunks = new ArrayList<>();
     private final Map<Long, CachedLedger> ledgers = new LinkedHashMap<>();
 
-    private int rest; // bytes that are free at the end of the last chunk
+    // The number of free bytes at the end of the last chunk.
+    private int rest;
     private long bytes;
     private long heapBytes;
 
-    // most adds meet the ledger of the one before
+    // The most recently used ledger, which is usually also the target of the next add.
     private long recentId = -1;
     private @Nullable CachedLedger recent;
 
@@ -44,27 +49,28 @@ final class WriteCache {
         this.pool = pool;
     }
 
-    /** What the cache has of one ledger. */
+    /** The cached entries and state of one ledger. */
     static final class CachedLedger extends EntryTable {
         private final long ledgerId;
-        private @Nullable LedgerNote note; // without the ids below
+        // The merged state updates. The last entry id and the LAC of the entries are tracked separately.
+        private @Nullable LedgerNote note;
         private long maxLac = -1;
 
         CachedLedger(long ledgerId) {
             this.ledgerId = ledgerId;
         }
 
-        /** True if nothing that came before this cache counts. */
+        /** Returns whether the ledger was deleted, which voids all data from before this cache. */
         boolean forgotten() {
             return note != null && note.forgotten();
         }
 
-        /** True if the cache knows no more of the ledger than that it was deleted. */
+        /** Returns whether the cache holds nothing for the ledger except its deletion. */
         boolean isDeleted() {
             return forgotten() && size() == 0 && note().withoutForgotten().isEmpty();
         }
 
-        /** All the cache knows of the ledger beside entries. */
+        /** Returns the ledger's cached state, including its last entry id and LAC. */
         LedgerNote note() {
             return (note == null ? LedgerNote.nothing(ledgerId) : note).withIds(last(), maxLac);
         }
@@ -74,18 +80,18 @@ final class WriteCache {
         return ledgers.isEmpty();
     }
 
-    /** Memory in use, bytes. */
+    /** Returns the memory usage in bytes. */
     long bytes() {
         return bytes + heapBytes;
     }
 
-    /** Copies {@code body}, which is borrowed, in; false with nothing done if there is no room. */
+    /** Copies an entry into the cache, or returns false if the cache is full. Borrows {@code body}. */
     boolean put(long ledgerId, long entryId, ByteBuf body) {
         int length = body.readableBytes();
         if (pool.full() && bytes() > 0) {
             return false;
         }
-        long place = place(RECORD_HEADER_BYTES + length);
+        long place = allocate(RECORD_HEADER_BYTES + length);
         if (place < 0) {
             return false;
         }
@@ -101,8 +107,8 @@ final class WriteCache {
         return true;
     }
 
-    /** The place for a record of {@code size} bytes; −1 if there is no room. */
-    private long place(int size) {
+    /** Allocates space for a record of {@code size} bytes, and returns its location, or -1 if the cache is full. */
+    private long allocate(int size) {
         if (size > rest) {
             if (size > pool.chunkBytes()) {
                 return placeAcross(size);
@@ -117,7 +123,7 @@ final class WriteCache {
         return (long) (chunks.size() - 1) << 32 | at;
     }
 
-    /** The same in the rest of the last chunk and in further ones. */
+    /** Allocates space for an oversized record, in the remainder of the last chunk and in new chunks. */
     private long placeAcross(int size) {
         if (!pool.hasRoom(size - rest)) {
             return -1;
@@ -147,7 +153,7 @@ final class WriteCache {
         return taken.get(taken.size() - 1);
     }
 
-    /** Adds news of a ledger. */
+    /** Applies an update to a ledger's state. */
     void note(LedgerNote news) {
         CachedLedger ledger = ledger(news.ledgerId());
         if (news.forgotten()) {
@@ -184,12 +190,12 @@ final class WriteCache {
         return ledgers.get(ledgerId);
     }
 
-    /** Ids of all ledgers of which something is here, ascending. */
+    /** Returns the ids of all ledgers in this cache, in ascending order. */
     long[] ledgerIds() {
         return ledgers.keySet().stream().mapToLong(Long::longValue).sorted().toArray();
     }
 
-    /** A copy of an entry, or null. */
+    /** Returns a copy of an entry, or null if it is not in this cache. */
     @Nullable
     ByteBuf copy(long ledgerId, long entryId, ByteBufAllocator buffers) {
         CachedLedger ledger = ledgers.get(ledgerId);
@@ -203,7 +209,7 @@ final class WriteCache {
         return buffers.buffer(length).writeBytes(records, record + RECORD_HEADER_BYTES, length);
     }
 
-    /** Gives an entry to {@code read}, which copies it; false if it is not here. */
+    /** Passes an entry to {@code read}, which copies it. Returns false if the entry is not in this cache. */
     boolean give(long ledgerId, long entryId, RecordRead read) {
         CachedLedger ledger = ledgers.get(ledgerId);
         long place = ledger == null ? -1 : ledger.find(entryId);
@@ -216,17 +222,17 @@ final class WriteCache {
         return true;
     }
 
-    /** The chunk an entry's record stands in. */
+    /** Returns the chunk that contains the record at a location. */
     ByteBuf chunk(long place) {
         return chunks.get((int) (place >>> 32));
     }
 
-    /** The index of the record's first byte in its chunk. */
+    /** Returns the index of the record within its chunk. */
     static int index(long place) {
         return (int) place;
     }
 
-    /** Gives the memory back; nothing of the cache may be used any more. Called on the owner loop. */
+    /** Returns the memory to the pool, after which the cache must not be used. Must be called on the owner loop. */
     void recycle() {
         pool.giveHeap(heapBytes);
         taken.forEach(pool::give);

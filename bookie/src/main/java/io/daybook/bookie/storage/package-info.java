@@ -1,10 +1,17 @@
 /**
- * The store of a bookie: entries go into a write cache, a flush sorts them into the entry log and the index, reads look in both.
+ * The entry store of a bookie. Entries go into a write cache, and a flush writes them in sorted order to the entry logs
+ * and the index. Reads check the caches first, and then the index.
  *
- * <p>Read {@link io.daybook.bookie.storage.TieredEntryStore}, then CacheShard, which is all that one owner loop has of it, WriteCache and {@link
- * io.daybook.bookie.storage.Flusher}; for reads ReadCache and EntryReader. Owner loops own the caches and never touch a disk or an index; the flush
- * loop writes; read loops look up and fetch. A frozen write cache is read by its owner and the flush loop together and changed by
- * neither. What makes entries durable meanwhile, the journal, is known here only as a {@link io.daybook.bookie.storage.CheckpointedLog}.
+ * <p>Start with {@link io.daybook.bookie.storage.TieredEntryStore}. The write path continues in {@code CacheShard},
+ * {@code WriteCache} and {@link io.daybook.bookie.storage.Flusher}, and the read path in {@code DiskReads},
+ * {@code ReadCache} and {@code EntryReader}.
+ *
+ * <p>The <em>owner loops</em> own the ledgers and their caches, and never access a disk or the index. The <em>flush
+ * loop</em> writes files, and the <em>read loops</em> query the index and read files. A write cache that is being
+ * flushed is immutable, and is shared by its owner loop and the flush loop.
+ *
+ * <p>The journal makes entries durable until they are flushed. This package uses it only through
+ * {@link io.daybook.bookie.storage.CheckpointedLog}.
  */
 @NullMarked
 package io.daybook.bookie.storage;

@@ -3,6 +3,7 @@ package io.daybook.bookie.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Disk;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.DurableLog.Kind;
@@ -76,7 +77,7 @@ final class JournalNode {
         JournalReplay.run(config, disk, loop(), records).whenComplete((outcome, failure) -> {
             assertThat(failure).isNull();
             replayed = outcome;
-            Journal.open(config, disk, node.entropy(), loop(), node.loop("files"), outcome, stops::add)
+            Journal.open(config, disk, node.entropy(), loop(), node.loop("files"), outcome, stops::add, new Metrics())
                     .whenComplete((opened, failed) -> journal = opened);
         });
     }

@@ -9,6 +9,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.ReadOutcome;
@@ -82,7 +83,7 @@ final class StoreOnDiskTest {
     private void start() throws Exception {
         index = indexes.get();
         FileDisk disk = new FileDisk(List.of());
-        store = get(TieredEntryStore.open(config, disk, loops, index, ByteBufAllocator.DEFAULT, failures::add, main));
+        store = get(TieredEntryStore.open(config, disk, loops, index, ByteBufAllocator.DEFAULT, failures::add, main, new Metrics()));
         get(on(
                 main,
                 () -> store.replay(main).finish(() -> caller -> {

@@ -4,6 +4,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Conn;
 import io.daybook.base.seam.ConnHandler;
 import io.daybook.base.seam.HostPort;
@@ -85,7 +86,7 @@ final class BookiePath implements ManyLedgers.Path {
                         failure -> {
                             throw failure;
                         },
-                        flushing)
+                        flushing, new Metrics())
                 .thenAccept(done -> opened[0] = done);
         turn(null);
         store = Objects.requireNonNull(opened[0], "the store did not open");

@@ -1,5 +1,6 @@
 package io.daybook.benchmarks.micro;
 
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.bookie.DurableLog;
 import io.daybook.bookie.DurableLog.Kind;
@@ -123,8 +124,7 @@ public class JournalGroupBenchmark {
         Journal[] opened = new Journal[1];
         JournalReplay.run(config, disk, loop, JournalGroupBenchmark::unexpected)
                 .thenCompose(replayed -> Journal.open(config, disk, new SecureEntropy(), loop, loop, replayed, stop -> {
-                    throw stop;
-                }))
+                    throw stop; }, new Metrics()))
                 .thenAccept(journal -> opened[0] = journal);
         loop.turn();
         return Objects.requireNonNull(opened[0], "the journal did not open");
