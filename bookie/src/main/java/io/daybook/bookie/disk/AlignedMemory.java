@@ -11,19 +11,19 @@ import java.nio.ByteBuffer;
  */
 public final class AlignedMemory {
     /** The page size of all supported machines. No device requires a larger alignment. */
-    private static final int PAGE = 4 << 10;
+    private static final int PAGE_BYTES = 4 << 10;
 
-    private static final int HUGE_PAGE = 2 << 20;
+    private static final int HUGE_PAGE_BYTES = 2 << 20;
     // Smaller buffers would waste most of a huge page.
-    private static final int HUGE_FROM = HUGE_PAGE / 8;
+    private static final int HUGE_PAGE_THRESHOLD_BYTES = HUGE_PAGE_BYTES / 8;
 
     private AlignedMemory() {}
 
     /** Allocates {@code size} bytes of zeroed memory, rounded up to whole pages. The garbage collector frees it. */
     public static ByteBuffer allocate(int size) {
-        int capacity = up(size, PAGE);
-        int page = capacity < HUGE_FROM ? PAGE : HUGE_PAGE;
-        return ByteBuffer.allocateDirect(Math.addExact(up(capacity, page), page))
+        int capacity = roundUp(size, PAGE_BYTES);
+        int page = capacity < HUGE_PAGE_THRESHOLD_BYTES ? PAGE_BYTES : HUGE_PAGE_BYTES;
+        return ByteBuffer.allocateDirect(Math.addExact(roundUp(capacity, page), page))
                 .alignedSlice(page)
                 .limit(capacity)
                 .slice();
@@ -33,11 +33,11 @@ public final class AlignedMemory {
      * Allocates a replacement of at least {@code size} bytes for a buffer of {@code capacity} bytes. The capacity at
      * least doubles, so that few discarded buffers wait for garbage collection.
      */
-    public static ByteBuffer larger(int capacity, int size) {
+    public static ByteBuffer allocateLarger(int capacity, int size) {
         return allocate(Math.max(size, 2 * capacity));
     }
 
-    private static int up(int size, int page) {
+    private static int roundUp(int size, int page) {
         return Math.toIntExact((size + page - 1L) / page * page);
     }
 }

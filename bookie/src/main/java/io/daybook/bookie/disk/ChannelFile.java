@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChannelFile implements DiskFile {
     // Zero-filling and unaligned reads are done in chunks of this size.
-    private static final int PIECE = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     private final Path path;
     private final FileChannel channel;
@@ -31,8 +31,7 @@ final class ChannelFile implements DiskFile {
     // Aligned buffer for unaligned direct reads, reused until the file is closed. Used only on the worker loop.
     private @Nullable ByteBuffer blocks;
     // Zeros for preallocation, reused because a file may grow in many steps. Used only on the worker loop.
-    private @Nullable ByteBuffer
-            zeros;
+    private @Nullable ByteBuffer zeros;
 
     ChannelFile(Path path, FileChannel channel, int alignment, Loop owner, Loop worker) {
         this.path = path;
@@ -73,7 +72,7 @@ final class ChannelFile implements DiskFile {
         return FileDisk.run(owner, worker, () -> {
             int count = alignment == 1 || aligned(position, length, into)
                     ? readInto(position, length, into)
-                    : readAround(position, length, into);
+                    : readUnaligned(position, length, into);
             into.writerIndex(into.writerIndex() + count);
             return count;
         });
@@ -103,11 +102,16 @@ final class ChannelFile implements DiskFile {
 
     @Override
     public Promise<Void> preallocate(long size) {
-        Check.argument(size % alignment == 0, "the size of %s must be a multiple of %s, but %s was requested", path, alignment, size);
+        Check.argument(
+                size % alignment == 0,
+                "the size of %s must be a multiple of %s, but %s was requested",
+                path,
+                alignment,
+                size);
         return FileDisk.run(owner, worker, () -> {
             long from = (channel.size() + alignment - 1) / alignment * alignment;
             if (from < size) {
-                ByteBuffer piece = zeros((int) Math.min(PIECE, size - from));
+                ByteBuffer piece = zeros((int) Math.min(CHUNK_BYTES, size - from));
                 while (from < size) {
                     piece.clear().limit((int) Math.min(piece.capacity(), size - from));
                     from += writeFully(piece, from);
@@ -133,7 +137,7 @@ final class ChannelFile implements DiskFile {
             try {
                 at += channel.write(data, at);
             } catch (IOException e) {
-                throw FileDisk.fullOr(e);
+                throw FileDisk.translateDiskFull(e);
             }
         }
         return length;
@@ -151,9 +155,9 @@ final class ChannelFile implements DiskFile {
         int count = 0;
         for (ByteBuffer part : into.nioBuffers(into.writerIndex(), length)) {
             int wanted = part.remaining();
-            int got = readFully(part, position + count);
-            count += got;
-            if (got < wanted) {
+            int bytesRead = readFully(part, position + count);
+            count += bytesRead;
+            if (bytesRead < wanted) {
                 break;
             }
         }
@@ -161,8 +165,8 @@ final class ChannelFile implements DiskFile {
     }
 
     /** Reads the aligned blocks that cover the requested range, and copies that range into {@code into}. */
-    private int readAround(long position, int length, ByteBuf into) throws IOException {
-        ByteBuffer blocks = blocks((int) Math.min(PIECE, (long) length + 2L * alignment));
+    private int readUnaligned(long position, int length, ByteBuf into) throws IOException {
+        ByteBuffer blocks = blocks((int) Math.min(CHUNK_BYTES, (long) length + 2L * alignment));
         int count = 0;
         while (count < length) {
             long at = position + count;
@@ -170,12 +174,12 @@ final class ChannelFile implements DiskFile {
             blocks.clear();
             int skip = (int) (at - first);
             int available = readFully(blocks, first) - skip;
-            int take = Math.min(available, length - count);
-            if (take <= 0) {
+            int toCopy = Math.min(available, length - count);
+            if (toCopy <= 0) {
                 break;
             }
-            into.setBytes(into.writerIndex() + count, blocks.position(skip).limit(skip + take));
-            count += take;
+            into.setBytes(into.writerIndex() + count, blocks.position(skip).limit(skip + toCopy));
+            count += toCopy;
         }
         return count;
     }
@@ -184,12 +188,12 @@ final class ChannelFile implements DiskFile {
     private int readFully(ByteBuffer into, long position) throws IOException {
         int count = 0;
         while (into.hasRemaining()) {
-            int got = channel.read(into, position + count);
-            if (got <= 0) {
+            int bytesRead = channel.read(into, position + count);
+            if (bytesRead <= 0) {
                 break;
             }
-            count += got;
-            if (alignment > 1 && got % alignment != 0) {
+            count += bytesRead;
+            if (alignment > 1 && bytesRead % alignment != 0) {
                 // End of file. Another direct read would fail, because its position would be unaligned.
                 break;
             }
@@ -198,21 +202,21 @@ final class ChannelFile implements DiskFile {
     }
 
     private ByteBuffer blocks(int atLeast) {
-        ByteBuffer kept = blocks;
-        if (kept == null || kept.capacity() < atLeast) {
-            kept = aligned(atLeast);
-            blocks = kept;
+        ByteBuffer buffer = blocks;
+        if (buffer == null || buffer.capacity() < atLeast) {
+            buffer = aligned(atLeast);
+            blocks = buffer;
         }
-        return kept;
+        return buffer;
     }
 
     private ByteBuffer zeros(int atLeast) {
-        ByteBuffer kept = zeros;
-        if (kept == null || kept.capacity() < atLeast) {
-            kept = aligned(atLeast);
-            zeros = kept;
+        ByteBuffer buffer = zeros;
+        if (buffer == null || buffer.capacity() < atLeast) {
+            buffer = aligned(atLeast);
+            zeros = buffer;
         }
-        return kept;
+        return buffer;
     }
 
     private ByteBuffer aligned(int atLeast) {

@@ -21,13 +21,13 @@ public final class Directories {
         if (Files.isDirectory(directory)) {
             return directory;
         }
-        Path above = directory.toAbsolutePath().getParent();
-        if (above != null) {
-            make(above, attributes);
+        Path parent = directory.toAbsolutePath().getParent();
+        if (parent != null) {
+            make(parent, attributes);
         }
         try {
             return Files.createDirectory(directory, attributes);
-        } catch (FileAlreadyExistsException there) {
+        } catch (FileAlreadyExistsException alreadyExists) {
             if (Files.isDirectory(directory)) {
                 // Another thread or process created the directory concurrently.
                 return directory;
@@ -39,7 +39,7 @@ public final class Directories {
                         "it is a link to %s, which does not exist; create or mount the target, or remove the link"
                                 .formatted(Files.readSymbolicLink(directory)));
             }
-            throw there;
+            throw alreadyExists;
         }
     }
 
@@ -47,13 +47,13 @@ public final class Directories {
      * Resolves a list of paths that was split at commas. If a directory exists whose name is the whole unsplit string,
      * returns only that directory. Otherwise returns the list unchanged.
      */
-    public static List<Path> named(List<Path> divided) {
-        if (divided.size() > 1) {
-            Path whole = Path.of(divided.stream().map(Path::toString).collect(Collectors.joining(",")));
-            if (Files.isDirectory(whole)) {
-                return List.of(whole);
+    public static List<Path> resolveCommas(List<Path> parts) {
+        if (parts.size() > 1) {
+            Path joined = Path.of(parts.stream().map(Path::toString).collect(Collectors.joining(",")));
+            if (Files.isDirectory(joined)) {
+                return List.of(joined);
             }
         }
-        return divided;
+        return parts;
     }
 }

@@ -45,8 +45,8 @@ public final class DirectoryLock implements AutoCloseable {
 
     // The elements of IN_USE that belong to this lock.
     private final List<Object> directories = new ArrayList<>();
-    private final List<FileChannel> held = new ArrayList<>();
-    private final List<Path> made = new ArrayList<>();
+    private final List<FileChannel> channels = new ArrayList<>();
+    private final List<Path> createdFiles = new ArrayList<>();
 
     private DirectoryLock() {}
 
@@ -55,7 +55,7 @@ public final class DirectoryLock implements AutoCloseable {
      *
      * @throws BookieException.Refused if a directory is unusable or already locked
      */
-    public static DirectoryLock take(Layout layout) {
+    public static DirectoryLock acquire(Layout layout) {
         var lock = new DirectoryLock();
         try {
             var directories = new LinkedHashSet<Path>();
@@ -85,7 +85,7 @@ public final class DirectoryLock implements AutoCloseable {
      * @param owner the kind of process that uses the directory, such as "bookie", for error messages
      * @throws BookieException.Refused if the directory is unusable or already locked
      */
-    public static DirectoryLock take(Path directory, String owner) {
+    public static DirectoryLock acquire(Path directory, String owner) {
         var lock = new DirectoryLock();
         try {
             Directories.make(directory, FileDisk.ownerOnlyDirectory(directory));
@@ -106,8 +106,7 @@ public final class DirectoryLock implements AutoCloseable {
     private void add(Path directory, String owner) throws IOException {
         Path file = Layout.lock(directory);
         // The file key is the same for all paths that lead to the directory.
-        Object key =
-                Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+        Object key = Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
         key = key == null ? directory : key;
         synchronized (IN_USE) {
             if (!IN_USE.add(key)) {
@@ -115,23 +114,23 @@ public final class DirectoryLock implements AutoCloseable {
             }
         }
         directories.add(key);
-        boolean there = Files.exists(file);
+        boolean existed = Files.exists(file);
         FileChannel channel = FileChannel.open(file, Set.of(CREATE, WRITE), FileDisk.ownerOnlyFile(file));
-        held.add(channel);
+        channels.add(channel);
         FileLock lock;
         try {
             lock = channel.tryLock();
         } catch (OverlappingFileLockException heldByOtherCode) {
             // For example, this class was also loaded by another class loader.
-            held.remove(channel);
+            channels.remove(channel);
             LEFT_OPEN.add(channel);
             lock = null;
         }
         if (lock == null) {
             throw inUse(directory, owner, file);
         }
-        if (!there) {
-            made.add(file);
+        if (!existed) {
+            createdFiles.add(file);
         }
     }
 
@@ -144,16 +143,16 @@ public final class DirectoryLock implements AutoCloseable {
     /** Releases the lock. */
     @Override
     public void close() {
-        made.forEach(DirectoryLock::removeIfAlone);
-        made.clear();
-        for (FileChannel channel : held) {
+        createdFiles.forEach(DirectoryLock::deleteIfDirectoryUnused);
+        createdFiles.clear();
+        for (FileChannel channel : channels) {
             try {
                 channel.close();
             } catch (IOException e) {
                 throw new BookieException.Stopped("cannot close the lock file of a bookie directory: " + e, e);
             }
         }
-        held.clear();
+        channels.clear();
         synchronized (IN_USE) {
             // This must come last, because the next lock on these directories opens their lock files.
             directories.forEach(IN_USE::remove);
@@ -161,7 +160,7 @@ public final class DirectoryLock implements AutoCloseable {
         directories.clear();
     }
 
-    private static void removeIfAlone(Path file) {
+    private static void deleteIfDirectoryUnused(Path file) {
         try (Stream<Path> all = Files.list(file.getParent())) {
             if (all.allMatch(file::equals)) {
                 Files.delete(file);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class DiskWatch {
     private final Disk disk;
     private final Supplier<List<Path>> directories;
-    private final LimitsOf limits;
+    private final LimitsProvider limits;
     private final Duration every;
     private final Loop loop;
     private final Listener listener;
@@ -35,7 +35,7 @@ public final class DiskWatch {
     private DiskWatch(
             Disk disk,
             Supplier<List<Path>> directories,
-            LimitsOf limits,
+            LimitsProvider limits,
             Duration every,
             Loop loop,
             Listener listener) {
@@ -69,7 +69,7 @@ public final class DiskWatch {
     }
 
     /** Supplies the thresholds for each directory. */
-    public interface LimitsOf {
+    public interface LimitsProvider {
 
         /** Returns the thresholds for a directory whose file system has a size of {@code total} bytes. */
         Limits of(Path directory, long total);
@@ -112,13 +112,13 @@ public final class DiskWatch {
     public static Promise<DiskWatch> start(
             Disk disk,
             Supplier<List<Path>> directories,
-            LimitsOf limits,
+            LimitsProvider limits,
             Duration every,
             Loop loop,
             Listener listener) {
         var watch = new DiskWatch(disk, directories, limits, every, loop, listener);
         Promise<DiskWatch> started = loop.promise();
-        loop.run(() -> watch.look(() -> started.complete(watch)));
+        loop.run(() -> watch.check(() -> started.complete(watch)));
         return started;
     }
 
@@ -141,10 +141,10 @@ public final class DiskWatch {
      * @param readOnlyReason why the bookie must be read-only, or null if there is no such reason
      * @param enoughSpace whether every directory has enough free space to leave the read-only state
      */
-    private record Look(@Nullable String full, boolean roomy) {
-        Look and(Path directory, long usable, Limits limits) {
-            if (full == null && usable < limits.readOnlyBelow().bytes()) {
-                return new Look(
+    private record CheckResult(@Nullable String readOnlyReason, boolean enoughSpace) {
+        CheckResult and(Path directory, long usable, Limits limits) {
+            if (readOnlyReason == null && usable < limits.readOnlyBelow().bytes()) {
+                return new CheckResult(
                         "%s has %s free, less than %s: new entries are rejected until %s are free"
                                 .formatted(
                                         directory,
@@ -153,46 +153,51 @@ public final class DiskWatch {
                                         limits.writableFrom()),
                         false);
             }
-            return new Look(full, roomy && usable >= limits.writableFrom().bytes());
+            return new CheckResult(
+                    readOnlyReason,
+                    enoughSpace && usable >= limits.writableFrom().bytes());
         }
     }
 
-    private void look(Runnable then) {
-        look(directories.get(), 0, new Look(null, true), then);
+    private void check(Runnable onDone) {
+        check(directories.get(), 0, new CheckResult(null, true), onDone);
     }
 
-    private void look(List<Path> all, int index, Look soFar, Runnable then) {
+    private void check(List<Path> all, int index, CheckResult soFar, Runnable onDone) {
         if (closed) {
             return;
         }
         if (index == all.size()) {
             decide(soFar);
-            timer = loop.schedule(every.toNanos(), () -> look(() -> {}));
-            then.run();
+            timer = loop.schedule(every.toNanos(), () -> check(() -> {}));
+            onDone.run();
             return;
         }
         Path directory = all.get(index);
         disk.space(directory, loop).whenComplete((space, failure) -> {
-            Look now = soFar;
+            CheckResult updated = soFar;
             if (failure == null) {
-                now = soFar.and(directory, space.usable(), limits.of(directory, space.total()));
+                updated = soFar.and(directory, space.usable(), limits.of(directory, space.total()));
             } else if (!listener.canSpare(directory)) {
                 // For a dispensable directory, the next write to it detects and handles the failure.
-                now = new Look(
+                updated = new CheckResult(
                         "cannot check the free space of %s (%s): new entries are rejected until the check succeeds"
                                 .formatted(directory, failure),
                         false);
             }
-            look(all, index + 1, now, then);
+            check(all, index + 1, updated, onDone);
         });
     }
 
-    private void decide(Look look) {
-        boolean was = readOnly;
-        readOnly = look.full() != null || (readOnly && !look.roomy());
-        if (readOnly != was) {
+    private void decide(CheckResult check) {
+        boolean wasReadOnly = readOnly;
+        readOnly = check.readOnlyReason() != null || (readOnly && !check.enoughSpace());
+        if (readOnly != wasReadOnly) {
             listener.onChange(
-                    readOnly, look.full() != null ? look.full() : "enough disk space is free again, and new entries are accepted");
+                    readOnly,
+                    check.readOnlyReason() != null
+                            ? check.readOnlyReason()
+                            : "enough disk space is free again, and new entries are accepted");
         }
     }
 }

@@ -23,7 +23,7 @@ public final class DurableFiles {
     private final Disk disk;
     private final Loop loop;
     // The directories that this object has created, innermost first.
-    private final Deque<Path> made = new ArrayDeque<>();
+    private final Deque<Path> created = new ArrayDeque<>();
 
     public DurableFiles(Disk disk, Loop loop) {
         this.disk = disk;
@@ -34,10 +34,10 @@ public final class DurableFiles {
      * Creates {@code directory} and any missing parents. Each new directory is made durable before anything is created
      * in it.
      */
-    public CompletionStage<Void> make(Path directory) {
-        Path whole = directory.toAbsolutePath().normalize();
-        Path parent = whole.getParent();
-        Path name = whole.getFileName();
+    public CompletionStage<Void> createDirectories(Path directory) {
+        Path absolute = directory.toAbsolutePath().normalize();
+        Path parent = absolute.getParent();
+        Path name = absolute.getFileName();
         if (parent == null || name == null) {
             // The root directory always exists.
             return loop.completed(null);
@@ -46,10 +46,10 @@ public final class DurableFiles {
             if (names.contains(name.toString())) {
                 return loop.completed(null);
             }
-            return make(parent)
-                    .thenCompose(above -> disk.createDirectories(whole, loop))
-                    .thenCompose(yes -> {
-                        made.push(whole);
+            return createDirectories(parent)
+                    .thenCompose(parentCreated -> disk.createDirectories(absolute, loop))
+                    .thenCompose(done -> {
+                        created.push(absolute);
                         return disk.syncDirectory(parent, loop);
                     });
         });
@@ -59,27 +59,27 @@ public final class DurableFiles {
      * Deletes the directories that {@link #createDirectories} created, if they are still empty. Failures are ignored.
      */
     public CompletionStage<Void> unmake() {
-        if (made.isEmpty()) {
+        if (created.isEmpty()) {
             return loop.completed(null);
         }
-        return disk.delete(made.pop(), loop).handle((done, inUse) -> inUse).thenCompose(inUse -> unmake());
+        return disk.delete(created.pop(), loop).handle((done, inUse) -> inUse).thenCompose(inUse -> unmake());
     }
 
     /**
      * Writes {@code content} to the temporary file {@code temporary}, which must not exist, and renames it to
      * {@code file}, replacing any existing file. If the write or sync fails, the temporary file is deleted.
      */
-    public Promise<Void> replace(Path file, Path unfinished, ByteBuf content) {
+    public Promise<Void> replace(Path file, Path temporary, ByteBuf content) {
         return with(
-                        disk.create(unfinished, Disk.Access.READ_WRITE, loop),
+                        disk.create(temporary, Disk.Access.READ_WRITE, loop),
                         open -> open.write(0, content).thenCompose(written -> open.sync()))
                 .handle((synced, failure) -> failure == null
                         ? loop.<Void>completed(null)
-                        : disk.delete(unfinished, loop)
-                                .handle((gone, ignored) -> Futures.cause(failure))
+                        : disk.delete(temporary, loop)
+                                .handle((deleted, ignored) -> Futures.cause(failure))
                                 .thenCompose(CompletableFuture::<Void>failedFuture))
                 .thenCompose(same -> same)
-                .thenCompose(synced -> disk.rename(unfinished, file, loop))
+                .thenCompose(synced -> disk.rename(temporary, file, loop))
                 .thenCompose(renamed -> disk.syncDirectory(
                         Objects.requireNonNull(file.toAbsolutePath().getParent()), loop));
     }

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FileDisk implements Disk {
     private static final Logger log = LoggerFactory.getLogger(FileDisk.class);
-    private static final long DESCRIPTOR_RETRY = 1_000_000_000;
+    private static final long DESCRIPTOR_RETRY_NANOS = 1_000_000_000;
 
     private final List<Loop> readers;
 
@@ -72,11 +72,11 @@ public final class FileDisk implements Disk {
     @Override
     public Promise<DiskFile> create(Path file, Access access, Loop owner) {
         Loop worker = workerFor(file, owner);
-        return runPatiently(owner, worker, () -> {
+        return runWithRetry(owner, worker, () -> {
             try {
                 return openNow(file, access, Set.of(CREATE_NEW, READ, WRITE), owner, worker);
             } catch (IOException e) {
-                throw fullOr(e);
+                throw translateDiskFull(e);
             }
         });
     }
@@ -86,7 +86,7 @@ public final class FileDisk implements Disk {
         Loop worker = workerFor(file, owner);
         return readOnly(access)
                 ? run(owner, worker, () -> openNow(file, access, Set.of(READ), owner, worker))
-                : runPatiently(owner, worker, () -> openNow(file, access, Set.of(READ, WRITE), owner, worker));
+                : runWithRetry(owner, worker, () -> openNow(file, access, Set.of(READ, WRITE), owner, worker));
     }
 
     @Override
@@ -95,7 +95,8 @@ public final class FileDisk implements Disk {
             try {
                 Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
             } catch (AtomicMoveNotSupportedException e) {
-                throw new IOException("cannot rename %s to %s: they are on different file systems".formatted(from, to), e);
+                throw new IOException(
+                        "cannot rename %s to %s: they are on different file systems".formatted(from, to), e);
             }
             return null;
         });
@@ -123,7 +124,7 @@ public final class FileDisk implements Disk {
             var names = new ArrayList<String>();
             try (DirectoryStream<Path> children = Files.newDirectoryStream(directory)) {
                 children.forEach(child -> names.add(name(child)));
-            } catch (NoSuchFileException nothing) {
+            } catch (NoSuchFileException missing) {
                 return List.of();
             }
             Collections.sort(names);
@@ -148,7 +149,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public Promise<Void> syncDirectory(Path directory, Loop caller) {
-        return runPatiently(caller, workerFor(directory, caller), () -> {
+        return runWithRetry(caller, workerFor(directory, caller), () -> {
             try (FileChannel channel = FileChannel.open(directory, READ)) {
                 channel.force(true);
             }
@@ -160,12 +161,12 @@ public final class FileDisk implements Disk {
     public Promise<Space> space(Path directory, Loop caller) {
         return run(caller, workerFor(directory, caller), () -> {
             // Unlike FileStore, File does not have to scan all mounts.
-            File asked = directory.toFile();
-            long total = asked.getTotalSpace();
+            File file = directory.toFile();
+            long total = file.getTotalSpace();
             if (total == 0 && !Files.exists(directory)) {
                 throw new NoSuchFileException(directory.toString());
             }
-            return new Space(total, asked.getUsableSpace());
+            return new Space(total, file.getUsableSpace());
         });
     }
 
@@ -173,7 +174,7 @@ public final class FileDisk implements Disk {
      * Converts {@code failure} to a {@link DiskFullException} if the disk is full or a quota is exceeded, and otherwise
      * returns it unchanged. Java reports these conditions only in the message text.
      */
-    static IOException fullOr(IOException failure) {
+    static IOException translateDiskFull(IOException failure) {
         String reason = String.valueOf(failure.getMessage());
         return reason.endsWith("No space left on device") || reason.matches("(?s).*Dis[ck] quota exceeded")
                 ? new DiskFullException(reason, failure)
@@ -181,7 +182,7 @@ public final class FileDisk implements Disk {
     }
 
     /** Returns whether the failure was caused by a lack of file descriptors or memory, not by the file or its disk. */
-    public static boolean isShortage(Throwable failure) {
+    public static boolean isResourceExhaustion(Throwable failure) {
         String reason = String.valueOf(Futures.cause(failure).getMessage());
         return reason.endsWith("Too many open files")
                 || reason.endsWith("Too many open files in system")
@@ -204,7 +205,7 @@ public final class FileDisk implements Disk {
                 return new ChannelFile(file, channel, alignment, owner, worker);
             } catch (NoSuchFileException | FileAlreadyExistsException e) {
                 throw e;
-            } catch (UnsupportedOperationException | IOException notHere) {
+            } catch (UnsupportedOperationException | IOException unsupported) {
                 // Some file systems, such as tmpfs, reject direct I/O after they have created the file, so open the
                 // existing file with buffered I/O. If the failure had another cause, this attempt reports that cause.
                 if (Files.exists(file)) {
@@ -222,9 +223,8 @@ public final class FileDisk implements Disk {
             return caller;
         }
         if (readers.isEmpty()) {
-            throw new IllegalStateException(
-                    "loop %s must not block, and this disk has no blocking loops to access %s"
-                            .formatted(caller.name(), path));
+            throw new IllegalStateException("loop %s must not block, and this disk has no blocking loops to access %s"
+                    .formatted(caller.name(), path));
         }
         return readers.get(Math.floorMod(path.hashCode(), readers.size()));
     }
@@ -241,14 +241,14 @@ public final class FileDisk implements Disk {
     }
 
     /** Like {@link #run}, but retries for as long as file descriptors or memory are exhausted. */
-    static <T> Promise<T> runPatiently(Loop caller, Loop worker, Operation<T> operation) {
+    static <T> Promise<T> runWithRetry(Loop caller, Loop worker, Operation<T> operation) {
         Promise<T> promise = caller.promise();
         Futures.whenDone(run(caller, worker, operation), caller, (value, failure) -> {
             if (failure == null) {
                 promise.complete(value);
-            } else if (isShortage(failure)) {
+            } else if (isResourceExhaustion(failure)) {
                 log.warn("{}; retrying every second, check the limit on open files", failure.toString());
-                caller.schedule(DESCRIPTOR_RETRY, () -> promise.follow(runPatiently(caller, worker, operation)));
+                caller.schedule(DESCRIPTOR_RETRY_NANOS, () -> promise.follow(runWithRetry(caller, worker, operation)));
             } else {
                 promise.completeExceptionally(failure);
             }

@@ -198,11 +198,12 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
             return directory.resolve(name);
         } catch (InvalidPathException notInThisCharset) {
             try {
-                String folder = directory.toUri().toString();
+                String directoryUri = directory.toUri().toString();
                 String file = new URI(null, null, "/" + name, null).toASCIIString();
-                return Path.of(URI.create(folder.endsWith("/") ? folder + file.substring(1) : folder + file));
-            } catch (URISyntaxException never) {
-                throw new IllegalArgumentException("'%s' is not a valid file name".formatted(name), never);
+                return Path.of(URI.create(
+                        directoryUri.endsWith("/") ? directoryUri + file.substring(1) : directoryUri + file));
+            } catch (URISyntaxException invalid) {
+                throw new IllegalArgumentException("'%s' is not a valid file name".formatted(name), invalid);
             }
         }
     }

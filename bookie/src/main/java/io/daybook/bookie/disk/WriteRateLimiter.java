@@ -15,7 +15,7 @@ public final class WriteRateLimiter {
     private static final long PIECE_NANOS = 5_000_000;
     private static final long PAUSE_NANOS_MAX = 20_000_000;
 
-    private final long begun;
+    private final long startNanos;
     private final long nanos;
     private final long bytes;
 
@@ -27,7 +27,7 @@ public final class WriteRateLimiter {
      * @param bytes the total number of bytes to write
      */
     public WriteRateLimiter(long now, long nanos, long bytes) {
-        this.begun = now;
+        this.startNanos = now;
         this.nanos = nanos;
         this.bytes = Math.max(1, bytes);
     }
@@ -43,7 +43,7 @@ public final class WriteRateLimiter {
      * {@code now}. The result is at most {@value #PAUSE_NANOS_MAX} ns, and 0 if the write is behind schedule.
      */
     public long pauseNanos(long now, long written) {
-        long due = begun + (long) ((double) written / bytes * nanos);
+        long due = startNanos + (long) ((double) written / bytes * nanos);
         return Math.max(0, Math.min(PAUSE_NANOS_MAX, due - now));
     }
 }

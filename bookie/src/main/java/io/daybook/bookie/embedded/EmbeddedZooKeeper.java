@@ -89,7 +89,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     /** As above, for one that may have only {@code files} files open, connections included. */
     static EmbeddedZooKeeper start(Path directory, int port, long files) {
         checkFree("ZooKeeper", port);
-        DirectoryLock lock = DirectoryLock.take(directory, "ZooKeeper server");
+        DirectoryLock lock = DirectoryLock.acquire(directory, "ZooKeeper server");
         ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY); // the process is not the server's to end
         FileTxnLog.setPreallocSize(LOG_STEP_BYTES);
         EmbeddedZooKeeper made = null;

@@ -22,7 +22,7 @@ public final class AlignedBuffer {
     /** Returns the buffer, grown if necessary to {@code capacity} bytes. The first {@code keep} bytes are preserved. */
     ByteBuf ensure(int capacity, int keep) {
         if (bytes.capacity() < capacity) {
-            ByteBuf larger = Unpooled.wrappedBuffer(AlignedMemory.larger(bytes.capacity(), capacity));
+            ByteBuf larger = Unpooled.wrappedBuffer(AlignedMemory.allocateLarger(bytes.capacity(), capacity));
             larger.setBytes(0, bytes, 0, keep);
             bytes = larger;
         }

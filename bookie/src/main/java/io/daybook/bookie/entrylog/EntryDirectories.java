@@ -50,9 +50,9 @@ final class EntryDirectories {
     }
 
     /** Returns the directory for a new file with the given number, chosen round-robin. */
-    Path of(long number) {
-        List<Path> now = writable;
-        return now.get((int) (number % now.size()));
+    Path directoryFor(long number) {
+        List<Path> current = writable;
+        return current.get((int) (number % current.size()));
     }
 
     /**
@@ -61,8 +61,8 @@ final class EntryDirectories {
      * @return whether the bookie can continue with the other directories; false for the first directory, for a full
      *     disk, which may recover, and for failures that are not I/O errors
      */
-    boolean giveUp(Path directory, Throwable failure) {
-        if (directory.equals(all.get(0)) || !isOfDisk(failure)) {
+    boolean markFailed(Path directory, Throwable failure) {
+        if (directory.equals(all.get(0)) || !isDiskFailure(failure)) {
             return false;
         }
         if (isWritable(directory)) {
@@ -77,7 +77,7 @@ final class EntryDirectories {
     }
 
     /** Returns whether the failure is an I/O error other than a full disk. */
-    static boolean isOfDisk(Throwable failure) {
+    static boolean isDiskFailure(Throwable failure) {
         Throwable cause = Futures.cause(failure);
         return cause instanceof IOException && !(cause instanceof DiskFullException);
     }

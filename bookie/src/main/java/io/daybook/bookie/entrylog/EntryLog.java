@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
 public final class EntryLog {
     private static final Logger log = LoggerFactory.getLogger(EntryLog.class);
     private static final String PARTIAL = ".partial";
-    private static final long TRIAL_PAUSE = 10_000_000_000L;
-    private static final int TRIAL_BYTES = 4096;
+    private static final long PROBE_INTERVAL_NANOS = 10_000_000_000L;
+    private static final int PROBE_BYTES = 4096;
 
     private final EntryDirectories directories;
     private final Disk disk;
@@ -53,21 +53,20 @@ public final class EntryLog {
     private final DurableFiles durable;
     private final ConcurrentSkipListMap<Long, Path> paths = new ConcurrentSkipListMap<>();
     // Directories with a test write in flight.
-    private final Set<Path> trials = new TreeSet<>();
-    private Consumer<Throwable> onNeededDisk = failure -> {};
+    private final Set<Path> probing = new TreeSet<>();
+    private Consumer<Throwable> onRequiredDiskFailure = failure -> {};
 
     private Manifest manifest = Manifest.EMPTY;
     // The most recent manifest update. Updates run one at a time.
-    private CompletionStage<Void> changing =
-            CompletableFuture.completedStage(null);
+    private CompletionStage<Void> lastUpdate = CompletableFuture.completedStage(null);
     // The next file number. It can exceed the manifest's value if a crash left unlisted files.
     private long nextNumber = 1;
     // Files with this number or a higher one were written since startup.
-    private long firstOfThisStart = 1;
+    private long firstNumberSinceStartup = 1;
     // Files that the manifest lists but that were not found at startup.
     private Set<Long> missing = Set.of();
     private boolean renamed;
-    private long nextTrial = Long.MIN_VALUE;
+    private long nextProbeNanos = Long.MIN_VALUE;
 
     private EntryLog(List<Path> directories, Disk disk, Loop loop) {
         this.directories = new EntryDirectories(directories);
@@ -119,11 +118,11 @@ public final class EntryLog {
     /** Returns the path of a file, or the path that it would get if it does not exist. */
     public Path path(long number) {
         Path known = paths.get(number);
-        return known != null ? known : directories.of(number).resolve(Layout.entryLogName(number));
+        return known != null ? known : directories.directoryFor(number).resolve(Layout.entryLogName(number));
     }
 
     /** Completes on the flush loop with the free bytes of the fullest writable disk. */
-    public Promise<Long> room() {
+    public Promise<Long> freeSpace() {
         Promise<Long> least = loop.promise();
         least.complete(Long.MAX_VALUE);
         for (Path directory : directories.writable()) {
@@ -134,7 +133,7 @@ public final class EntryLog {
     }
 
     /** Allocates a file number that has never been used. */
-    public long takeNumber() {
+    public long allocateNumber() {
         long number = nextNumber++;
         paths.put(number, path(number));
         return number;
@@ -155,8 +154,8 @@ public final class EntryLog {
     public CompletionStage<Void> list(List<ListedFile> finished) {
         return syncDirectories()
                 .thenCompose(synced -> requireDisks(finished))
-                .thenCompose(there -> change(listed -> listed.with(finished)))
-                .thenCompose(listed -> requireDisks(finished).handle((there, failure) -> failure))
+                .thenCompose(checked -> updateManifest(listed -> listed.with(finished)))
+                .thenCompose(listed -> requireDisks(finished).handle((checked, failure) -> failure))
                 .thenCompose(failure -> {
                     if (failure == null) {
                         return loop.completed(null);
@@ -165,7 +164,7 @@ public final class EntryLog {
                     // memory, and the flush writes them again.
                     Set<Long> numbers =
                             finished.stream().map(ListedFile::number).collect(Collectors.toSet());
-                    return change(listed -> listed.without(numbers))
+                    return updateManifest(listed -> listed.without(numbers))
                             .thenCompose(unlisted -> CompletableFuture.failedStage(failure));
                 });
     }
@@ -191,8 +190,8 @@ public final class EntryLog {
      * Reports that a file could not be written, and returns whether the bookie can continue without that disk. If so,
      * the caller must rewrite all files that are not yet in the manifest, under new numbers (R32).
      */
-    public boolean giveUpDisk(long number, Throwable failure) {
-        return directories.giveUp(parent(path(number)), failure);
+    public boolean markDiskFailed(long number, Throwable failure) {
+        return directories.markFailed(parent(path(number)), failure);
     }
 
     /** Sets the listener that is called on the flush loop when a disk has been excluded after a failure. */
@@ -203,8 +202,8 @@ public final class EntryLog {
     /**
      * Sets the listener that is called on the flush loop when a test write fails on the first disk, which is required.
      */
-    public void onNeededDisk(Consumer<Throwable> listener) {
-        onNeededDisk = listener;
+    public void onRequiredDiskFailure(Consumer<Throwable> listener) {
+        onRequiredDiskFailure = listener;
     }
 
     /**
@@ -217,7 +216,7 @@ public final class EntryLog {
                     return file.read(
                             0, length, new AlignedBuffer(length).bytes().clear());
                 })
-                .handle((count, failure) -> failure != null && FileDisk.isShortage(failure)
+                .handle((count, failure) -> failure != null && FileDisk.isResourceExhaustion(failure)
                         ? isReadableLater(number)
                         : loop.completed(failure == null))
                 .thenCompose(same -> same);
@@ -225,7 +224,7 @@ public final class EntryLog {
 
     private Promise<Boolean> isReadableLater(long number) {
         Promise<Boolean> readable = loop.promise();
-        loop.schedule(TRIAL_PAUSE, () -> readable.follow(isReadable(number)));
+        loop.schedule(PROBE_INTERVAL_NANOS, () -> readable.follow(isReadable(number)));
         return readable;
     }
 
@@ -239,36 +238,37 @@ public final class EntryLog {
      * which affects a few entries, from a dead disk, which affects all of them. The tests are rate-limited. May be
      * called from any loop.
      */
-    public void doubt() {
+    public void probeDisks() {
         loop.execute(() -> {
             long now = loop.clock().nanos();
-            if (now >= nextTrial) {
-                nextTrial = now + TRIAL_PAUSE;
-                directories.writable().forEach(this::tryToWrite);
+            if (now >= nextProbeNanos) {
+                nextProbeNanos = now + PROBE_INTERVAL_NANOS;
+                directories.writable().forEach(this::probe);
             }
         });
     }
 
-    private void tryToWrite(Path directory) {
-        if (!trials.add(directory)) {
+    private void probe(Path directory) {
+        if (!probing.add(directory)) {
             // The previous test write is still waiting for a slow disk or for a file descriptor.
             return;
         }
-        Path trial = directory.resolve("trial" + PARTIAL);
+        Path probeFile = directory.resolve("trial" + PARTIAL);
         DurableFiles.with(
-                        disk.create(trial, Disk.Access.READ_WRITE, loop),
-                        file -> file.write(0, Unpooled.buffer().writeZero(TRIAL_BYTES))
+                        disk.create(probeFile, Disk.Access.READ_WRITE, loop),
+                        file -> file.write(0, Unpooled.buffer().writeZero(PROBE_BYTES))
                                 .thenCompose(written -> file.sync()))
                 .whenComplete((synced, failure) -> {
                     if (failure != null
-                            && !directories.giveUp(directory, failure)
-                            && EntryDirectories.isOfDisk(failure)) {
-                        onNeededDisk.accept(failure);
+                            && !directories.markFailed(directory, failure)
+                            && EntryDirectories.isDiskFailure(failure)) {
+                        onRequiredDiskFailure.accept(failure);
                     }
-                    disk.delete(trial, loop).whenComplete((gone, stays) -> {
-                        trials.remove(directory);
-                        if (stays != null) {
-                            log.debug("cannot delete {}; it will be deleted at the next start", trial, stays);
+                    disk.delete(probeFile, loop).whenComplete((removed, deleteFailure) -> {
+                        probing.remove(directory);
+                        if (deleteFailure != null) {
+                            log.debug(
+                                    "cannot delete {}; it will be deleted at the next start", probeFile, deleteFailure);
                         }
                     });
                 });
@@ -279,17 +279,14 @@ public final class EntryLog {
         if (numbers.isEmpty()) {
             return loop.completed(null);
         }
-        return change(listed -> listed.without(numbers)).thenCompose(unlisted -> {
+        return updateManifest(listed -> listed.without(numbers)).thenCompose(unlisted -> {
             CompletionStage<Void> deleted = loop.completed(null);
             for (long number : numbers) {
                 Path path = path(number);
                 paths.remove(number);
-                deleted = deleted.thenCompose(before -> disk.delete(path, loop)).exceptionally(stays -> {
-                    if (!(Futures.cause(stays) instanceof NoSuchFileException)) {
-                        log.warn(
-                                "cannot delete obsolete file {}; the next start tries again",
-                                path,
-                                stays);
+                deleted = deleted.thenCompose(before -> disk.delete(path, loop)).exceptionally(deleteFailure -> {
+                    if (!(Futures.cause(deleteFailure) instanceof NoSuchFileException)) {
+                        log.warn("cannot delete obsolete file {}; the next start tries again", path, deleteFailure);
                     }
                     return null;
                 });
@@ -307,8 +304,8 @@ public final class EntryLog {
     }
 
     /** Completes when no manifest update is in flight, so that the directories can be opened again. */
-    public CompletionStage<Void> settled() {
-        return changing.handle((done, failure) -> null);
+    public CompletionStage<Void> awaitManifestUpdates() {
+        return lastUpdate.handle((done, failure) -> null);
     }
 
     /** Returns whether a file is listed or is being written. May be called from any loop. */
@@ -318,7 +315,7 @@ public final class EntryLog {
 
     /** Durably records that this bookie may have lost entries, so that it stops reporting entries as absent (R81). */
     public CompletionStage<Void> markSuspect() {
-        return change(Manifest::asSuspect);
+        return updateManifest(Manifest::asSuspect);
     }
 
     /** Returns the file number below which all losses have been handled; see {@link #clearSuspect}. */
@@ -332,13 +329,13 @@ public final class EntryLog {
      * startup, so only the loss of older files counts as handled.
      */
     public CompletionStage<Void> clearSuspect() {
-        return change(listed -> listed.settledBelow(firstOfThisStart));
+        return updateManifest(listed -> listed.settledBelow(firstNumberSinceStartup));
     }
 
     // ---- startup
 
     /** The files found in the directories at startup. */
-    private static final class Found {
+    private static final class FoundFiles {
         private final TreeMap<Long, Path> files = new TreeMap<>();
         // Maps the current path of each file to its canonical path.
         private final TreeMap<Path, Path> misnamed = new TreeMap<>();
@@ -348,18 +345,18 @@ public final class EntryLog {
     }
 
     private CompletionStage<Void> recover() {
-        Found found = new Found();
+        FoundFiles found = new FoundFiles();
         CompletionStage<Void> listed = loop.completed(null);
         for (Path directory : directories.all()) {
             // The process that created the directory may have crashed before syncing its parent.
-            listed = listed.thenCompose(before -> durable.make(directory))
+            listed = listed.thenCompose(before -> durable.createDirectories(directory))
                     .thenCompose(made -> syncParent(directory))
                     .thenCompose(synced -> disk.list(directory, loop))
-                    .thenAccept(names -> names.forEach(name -> sortOut(directory, name, found)));
+                    .thenAccept(names -> names.forEach(name -> classify(directory, name, found)));
         }
         return listed.thenCompose(done -> rename(found.misnamed))
                 .thenCompose(done -> ManifestCopies.read(directories.all(), disk, loop))
-                .thenCompose(copies -> choose(found, copies));
+                .thenCompose(copies -> chooseManifest(found, copies));
     }
 
     private CompletionStage<Void> syncParent(Path path) {
@@ -367,7 +364,7 @@ public final class EntryLog {
         return parent == null ? loop.completed(null) : disk.syncDirectory(parent, loop);
     }
 
-    private static void sortOut(Path directory, String name, Found found) {
+    private static void classify(Path directory, String name, FoundFiles found) {
         Path file = Layout.file(directory, name);
         if (name.endsWith(PARTIAL)) {
             found.leftovers.add(file);
@@ -377,20 +374,20 @@ public final class EntryLog {
                 found.unnumbered.add(file);
                 return;
             }
-            Path right = directory.resolve(Layout.entryLogName(number));
-            Path other = found.files.put(number, right);
-            if (other != null && !other.equals(right)) {
+            Path canonical = directory.resolve(Layout.entryLogName(number));
+            Path other = found.files.put(number, canonical);
+            if (other != null && !other.equals(canonical)) {
                 throw new BookieException.Refused(
                         "%s and %s are both entry log %s, because one of these disks was offline for a time; empty that disk, and start with bookie.accept-data-loss"
-                                .formatted(other, right, number));
+                                .formatted(other, canonical, number));
             }
             if (other != null) {
                 throw new BookieException.Refused(
                         "%s holds two files that are entry log %s, one of them named with non-ASCII digits; keep the larger one, move the other away and start again"
                                 .formatted(other.getParent(), number));
             }
-            if (!file.equals(right)) {
-                found.misnamed.put(file, right);
+            if (!file.equals(canonical)) {
+                found.misnamed.put(file, canonical);
             }
         }
     }
@@ -406,7 +403,7 @@ public final class EntryLog {
         return done;
     }
 
-    private CompletionStage<Void> choose(Found found, Map<Path, Manifest> copies) {
+    private CompletionStage<Void> chooseManifest(FoundFiles found, Map<Path, Manifest> copies) {
         Manifest newest = ManifestCopies.newest(copies);
         checkNumbered(found, newest);
         paths.putAll(found.files);
@@ -429,12 +426,12 @@ public final class EntryLog {
                 paths.remove(number);
             });
         }
-        CompletionStage<Void> tidy = loop.completed(null);
+        CompletionStage<Void> cleanup = loop.completed(null);
         for (Path leftover : found.leftovers) {
-            tidy = tidy.thenCompose(before -> disk.delete(leftover, loop));
+            cleanup = cleanup.thenCompose(before -> disk.delete(leftover, loop));
         }
         nextNumber = Math.max(newest.nextNumber(), found.files.isEmpty() ? 1 : found.files.lastKey() + 1);
-        firstOfThisStart = nextNumber;
+        firstNumberSinceStartup = nextNumber;
         Manifest chosen = newest;
         manifest = chosen;
         missing = chosen.files().stream()
@@ -442,10 +439,9 @@ public final class EntryLog {
                 .filter(number -> !found.files.containsKey(number))
                 .collect(Collectors.toSet());
         // Missing files get a path too, so that reads report their entries as damaged.
-        chosen.files()
-                .forEach(file -> paths.putIfAbsent(file.number(), path(file.number())));
+        chosen.files().forEach(file -> paths.putIfAbsent(file.number(), path(file.number())));
         // Rewrite only the copies that differ, so that the bookie can start on a full disk.
-        return tidy.thenCompose(
+        return cleanup.thenCompose(
                         done -> chosen.equals(copies.get(copyPath(0))) ? loop.completed(null) : storeFirst(chosen))
                 .thenCompose(
                         done -> chosen.equals(copies.get(copyPath(1))) ? loop.completed(null) : storeSecond(chosen))
@@ -459,7 +455,7 @@ public final class EntryLog {
         for (Path copy : copies) {
             if (!copy.equals(copyPath(0)) && !copy.equals(copyPath(1))) {
                 deleted = deleted.thenCompose(before -> disk.delete(copy, loop))
-                        .thenCompose(gone -> disk.syncDirectory(parent(copy), loop));
+                        .thenCompose(removed -> disk.syncDirectory(parent(copy), loop));
             }
         }
         return deleted;
@@ -469,7 +465,7 @@ public final class EntryLog {
      * Refuses to start if a file is missing while another file has an unparsable number. They may be the same file, in
      * which case its entries must not be treated as lost.
      */
-    private void checkNumbered(Found found, @Nullable Manifest newest) {
+    private void checkNumbered(FoundFiles found, @Nullable Manifest newest) {
         if (found.unnumbered.isEmpty()) {
             return;
         }
@@ -515,11 +511,11 @@ public final class EntryLog {
      * Applies an update to the manifest after all earlier updates have finished. A failed update does not affect later
      * ones.
      */
-    private CompletionStage<Void> change(UnaryOperator<Manifest> how) {
+    private CompletionStage<Void> updateManifest(UnaryOperator<Manifest> update) {
         Promise<Void> changed = loop.promise();
-        CompletionStage<Void> before = changing;
-        changing = changed;
-        changed.follow(before.handle((done, failure) -> null).thenCompose(turn -> store(how.apply(manifest))));
+        CompletionStage<Void> before = lastUpdate;
+        lastUpdate = changed;
+        changed.follow(before.handle((done, failure) -> null).thenCompose(ready -> store(update.apply(manifest))));
         return changed;
     }
 
@@ -537,7 +533,7 @@ public final class EntryLog {
         return storeCopy(path, next)
                 .handle((stored, failure) -> failure == null
                         ? loop.<Void>completed(null)
-                        : directories.giveUp(parent(path), failure)
+                        : directories.markFailed(parent(path), failure)
                                 ? storeSecond(next)
                                 : CompletableFuture.<Void>failedStage(Futures.cause(failure)))
                 .thenCompose(same -> same);
@@ -559,7 +555,7 @@ public final class EntryLog {
 
     private CompletionStage<Void> sync(Path directory) {
         return disk.syncDirectory(directory, loop)
-                .handle((done, failure) -> failure == null || directories.giveUp(directory, failure)
+                .handle((done, failure) -> failure == null || directories.markFailed(directory, failure)
                         ? loop.<Void>completed(null)
                         : CompletableFuture.<Void>failedStage(Futures.cause(failure)))
                 .thenCompose(same -> same);

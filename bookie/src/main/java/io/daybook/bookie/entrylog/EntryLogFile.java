@@ -74,12 +74,14 @@ public final class EntryLogFile {
     }
 
     private FileContents lost(Throwable failure) {
-        if (Futures.cause(failure) instanceof Error notOfTheFile) {
+        if (Futures.cause(failure) instanceof Error jvmError) {
             // An error such as OutOfMemoryError does not mean that the file is damaged.
-            throw notOfTheFile;
+            throw jvmError;
         }
         log.error(
-                "entry-log file {} cannot be read; its entries are treated as damaged", file.path(), Futures.cause(failure));
+                "entry-log file {} cannot be read; its entries are treated as damaged",
+                file.path(),
+                Futures.cause(failure));
         return FileContents.lost(number);
     }
 
@@ -91,8 +93,8 @@ public final class EntryLogFile {
                         if (contents != null && sizeMatches) {
                             return CompletableFuture.completedStage(contents);
                         }
-                        if (failure != null && Futures.cause(failure) instanceof Error notOfTheFile) {
-                            throw notOfTheFile;
+                        if (failure != null && Futures.cause(failure) instanceof Error jvmError) {
+                            throw jvmError;
                         }
                         log.warn(
                                 "the footer of entry-log file {} cannot be used ({}); scanning its records instead",
@@ -175,8 +177,9 @@ public final class EntryLogFile {
         if (blockOffset > dataEnd - blockLength
                 || position > blockLength - bytes
                 || ids.count() > bytes / RECORD_HEADER_BYTES) {
-            throw new MalformedLogException("the footer has a run of %d entries that does not fit the block at offset %d"
-                    .formatted(ids.count(), blockOffset));
+            throw new MalformedLogException(
+                    "the footer has a run of %d entries that does not fit the block at offset %d"
+                            .formatted(ids.count(), blockOffset));
         }
         return new EntryRun(ledgerId, ids, number, blockOffset, blockLength, position, bytes);
     }
@@ -212,7 +215,7 @@ public final class EntryLogFile {
         private final CompletableFuture<FileContents> result = loop.promise();
 
         // Reused for every read, because a file may have very many blocks.
-        private final ByteBuf latest = Unpooled.buffer();
+        private final ByteBuf readBuffer = Unpooled.buffer();
 
         private boolean complete;
         private long at;
@@ -253,19 +256,19 @@ public final class EntryLogFile {
         }
 
         private CompletionStage<ByteBuf> reread(long position, int length) {
-            return file.read(position, length, latest.clear()).thenApply(count -> latest);
+            return file.read(position, length, readBuffer.clear()).thenApply(count -> readBuffer);
         }
 
         /** Returns {@code bytes} if they contain the whole block, and otherwise reads the block again in full. */
         private CompletionStage<ByteBuf> readWholeBlock(ByteBuf bytes) {
             BlockHeader header = EntryLogFormat.header(bytes, 0, number, at);
-            return header == null || there(header) <= bytes.writerIndex()
+            return header == null || availableLength(header) <= bytes.writerIndex()
                     ? CompletableFuture.completedStage(bytes)
-                    : reread(at, there(header));
+                    : reread(at, availableLength(header));
         }
 
         /** Returns the length of the block, minus any part (normally padding) that is missing from a truncated file. */
-        private int there(BlockHeader header) {
+        private int availableLength(BlockHeader header) {
             return (int) Math.min(header.blockLength(), dataEnd - at);
         }
 
@@ -348,7 +351,7 @@ public final class EntryLogFile {
                 }
                 record += length;
             }
-            collector.take(number, at, there(header), runs);
+            collector.drainTo(number, at, availableLength(header), runs);
         }
     }
 }

@@ -95,7 +95,7 @@ public final class EntryLogWriter {
     }
 
     private void add(int kind, long ledgerId, long entryId, ByteBuf from, int index, int length) {
-        Check.state(!wantsToWrite(), "a record was added to entry-log file %s while its buffer was full", number);
+        Check.state(!isBufferFull(), "a record was added to entry-log file %s while its buffer was full", number);
         int recordBytes = RECORD_HEADER_BYTES + length;
         if (recordsInBlock > 0 && end - blockStart - BLOCK_HEADER_BYTES + recordBytes > BLOCK_BYTES) {
             finishBlock();
@@ -121,7 +121,7 @@ public final class EntryLogWriter {
      * @return the number of record bytes that fit, which is at least {@code recordBytes}
      */
     public int begin(int recordBytes) {
-        Check.state(!wantsToWrite(), "a record was added to entry-log file %s while its buffer was full", number);
+        Check.state(!isBufferFull(), "a record was added to entry-log file %s while its buffer was full", number);
         if (recordsInBlock > 0 && end - blockStart - BLOCK_HEADER_BYTES + recordBytes > BLOCK_BYTES) {
             finishBlock();
         }
@@ -160,7 +160,7 @@ public final class EntryLogWriter {
         int bodyLength = end - blockStart - BLOCK_HEADER_BYTES;
         int length = EntryLogFormat.finishBlock(
                 buffer, blockStart, bodyLength, number, written + blockStart, EntryLogFormat.KIND_DATA, recordsInBlock);
-        collector.take(number, written + blockStart, length, runs);
+        collector.drainTo(number, written + blockStart, length, runs);
         blocks++;
         startBlock(blockStart + length);
     }
@@ -173,12 +173,12 @@ public final class EntryLogWriter {
     }
 
     /** Returns whether {@link #write} must be called before more records are added. */
-    public boolean wantsToWrite() {
+    public boolean isBufferFull() {
         return blockStart >= WRITE_BYTES;
     }
 
     /** Returns the size of the finished blocks in the buffer. */
-    public int waiting() {
+    public int bufferedBytes() {
         return blockStart;
     }
 

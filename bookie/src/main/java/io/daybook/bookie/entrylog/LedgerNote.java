@@ -31,12 +31,12 @@ public record LedgerNote(
 
     /** Whether this bookie may have lost entries or the fence of the ledger (R81). The ordinal is stored on disk. */
     public enum Suspicion {
-        UNSAID,
+        UNCHANGED,
         NO,
         YES
     }
 
-    private static final int BLOB_MAX = 1 << 16;
+    private static final int BLOB_BYTES_MAX = 1 << 16;
     private static final int FORGOTTEN = 1;
     private static final int FENCED = 2;
     private static final int KEY = 4;
@@ -44,8 +44,8 @@ public record LedgerNote(
     private static final int SUSPECT_SHIFT = 4;
 
     /** Returns a note that changes nothing. */
-    public static LedgerNote nothing(long ledgerId) {
-        return new LedgerNote(ledgerId, false, null, false, Suspicion.UNSAID, null, -1, -1);
+    public static LedgerNote empty(long ledgerId) {
+        return new LedgerNote(ledgerId, false, null, false, Suspicion.UNCHANGED, null, -1, -1);
     }
 
     /** Returns a note with the key, flags and LAC packet of {@code state}. Its last entry id and LAC are not copied. */
@@ -62,11 +62,11 @@ public record LedgerNote(
     }
 
     public static LedgerNote key(long ledgerId, byte[] masterKey) {
-        return new LedgerNote(ledgerId, false, masterKey, false, Suspicion.UNSAID, null, -1, -1);
+        return new LedgerNote(ledgerId, false, masterKey, false, Suspicion.UNCHANGED, null, -1, -1);
     }
 
     public static LedgerNote fence(long ledgerId) {
-        return new LedgerNote(ledgerId, false, null, true, Suspicion.UNSAID, null, -1, -1);
+        return new LedgerNote(ledgerId, false, null, true, Suspicion.UNCHANGED, null, -1, -1);
     }
 
     public static LedgerNote suspect(long ledgerId) {
@@ -74,17 +74,17 @@ public record LedgerNote(
     }
 
     public static LedgerNote lac(long ledgerId, byte[] packet) {
-        return new LedgerNote(ledgerId, false, null, false, Suspicion.UNSAID, packet, -1, lacOf(packet));
+        return new LedgerNote(ledgerId, false, null, false, Suspicion.UNCHANGED, packet, -1, lacOf(packet));
     }
 
     public static LedgerNote forget(long ledgerId) {
-        return new LedgerNote(ledgerId, true, null, false, Suspicion.UNSAID, null, -1, -1);
+        return new LedgerNote(ledgerId, true, null, false, Suspicion.UNCHANGED, null, -1, -1);
     }
 
     /**
      * Combines this note with a later one. Values in {@code newer} take precedence, but ids and the LAC never decrease.
      */
-    public LedgerNote then(LedgerNote newer) {
+    public LedgerNote merge(LedgerNote newer) {
         if (newer.forgotten) {
             return newer;
         }
@@ -94,7 +94,7 @@ public record LedgerNote(
                 forgotten,
                 newer.masterKey != null ? newer.masterKey : masterKey,
                 fenced || newer.fenced,
-                newer.suspect != Suspicion.UNSAID ? newer.suspect : suspect,
+                newer.suspect != Suspicion.UNCHANGED ? newer.suspect : suspect,
                 lacIsNewer ? newer.explicitLac : explicitLac,
                 Math.max(lastEntry, newer.lastEntry),
                 Math.max(maxLac, newer.maxLac));
@@ -128,7 +128,7 @@ public record LedgerNote(
         return !forgotten
                 && masterKey == null
                 && !fenced
-                && suspect == Suspicion.UNSAID
+                && suspect == Suspicion.UNCHANGED
                 && explicitLac == null
                 && lastEntry < 0
                 && maxLac < 0;
@@ -189,16 +189,16 @@ public record LedgerNote(
     }
 
     private static void writeBlob(ByteBuf into, byte[] blob) {
-        if (blob.length > BLOB_MAX) {
+        if (blob.length > BLOB_BYTES_MAX) {
             throw new IllegalArgumentException(
-                    "a key or LAC packet of %d bytes exceeds the maximum of %d".formatted(blob.length, BLOB_MAX));
+                    "a key or LAC packet of %d bytes exceeds the maximum of %d".formatted(blob.length, BLOB_BYTES_MAX));
         }
         Varint.write(into, blob.length);
         into.writeBytes(blob);
     }
 
     private static byte[] readBlob(ByteBuf from) {
-        byte[] blob = new byte[Varint.readInt(from, Math.min(BLOB_MAX, from.readableBytes()))];
+        byte[] blob = new byte[Varint.readInt(from, Math.min(BLOB_BYTES_MAX, from.readableBytes()))];
         if (from.readableBytes() < blob.length) {
             throw new MalformedLogException("a key or LAC packet is truncated");
         }

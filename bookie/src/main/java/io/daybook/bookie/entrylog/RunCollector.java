@@ -16,12 +16,12 @@ final class RunCollector {
 
     private record Part(long ledgerId, EntryIds ids, int position, int bytes) {}
 
-    void add(long ofLedger, long entryId, int recordPosition, int recordBytes) {
-        if (count > 0 && ledgerId != ofLedger) {
+    void add(long recordLedgerId, long entryId, int recordPosition, int recordBytes) {
+        if (count > 0 && ledgerId != recordLedgerId) {
             finish();
         }
         if (count == 0) {
-            ledgerId = ofLedger;
+            ledgerId = recordLedgerId;
             position = recordPosition;
             bytes = 0;
         } else if (count == ids.length) {
@@ -40,7 +40,7 @@ final class RunCollector {
     }
 
     /** Moves the collected runs to {@code runs}, once the location of their block is known. */
-    void take(long file, long blockOffset, int blockLength, List<EntryRun> runs) {
+    void drainTo(long file, long blockOffset, int blockLength, List<EntryRun> runs) {
         finish();
         for (Part part : parts) {
             runs.add(new EntryRun(part.ledgerId, part.ids, file, blockOffset, blockLength, part.position, part.bytes));

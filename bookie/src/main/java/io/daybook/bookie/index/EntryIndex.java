@@ -60,8 +60,8 @@ public final class EntryIndex implements AutoCloseable {
      * @param openFiles the maximum number of files to keep open; RocksDB enforces a small minimum
      * @throws BookieException.Refused if the index cannot be opened for a reason other than damage
      */
-    public static EntryIndex rocks(Path folder, DataSize memory, int openFiles) {
-        return new EntryIndex(RocksRows.open(folder, memory, Math.min(openFiles, RocksRows.OPEN_FILES_MAX)));
+    public static EntryIndex rocks(Path directory, DataSize memory, int openFiles) {
+        return new EntryIndex(RocksRows.open(directory, memory, Math.min(openFiles, RocksRows.OPEN_FILES_MAX)));
     }
 
     /** Creates an in-memory index, for simulations. */
@@ -76,9 +76,9 @@ public final class EntryIndex implements AutoCloseable {
      * The run that holds the current copy of an entry. Its entries from {@code first} to {@code last} are known to be
      * current too, whereas the others may have newer copies.
      */
-    private record Winner(EntryRun run, long first, long last) {}
+    private record CurrentRun(EntryRun run, long first, long last) {}
 
-    private static @Nullable Winner newest(Rows.Cursor cursor, long ledgerId, long entryId) {
+    private static @Nullable CurrentRun findCurrentRun(Rows.Cursor cursor, long ledgerId, long entryId) {
         cursor.seekBack(runKey(ledgerId, entryId, Long.MAX_VALUE));
         if (!isRunOf(cursor, ledgerId)) {
             return null;
@@ -86,11 +86,11 @@ public final class EntryIndex implements AutoCloseable {
         Row nearest = row(cursor);
         EntryRun best = null;
         // The runs that extend beyond the entry.
-        List<EntryRun> reaching = new ArrayList<>();
+        List<EntryRun> extending = new ArrayList<>();
         for (Row row = nearest; row.run().ids().first() >= nearest.floor(); row = row(cursor)) {
             EntryRun run = row.run();
             if (run.ids().last() > entryId) {
-                reaching.add(run);
+                extending.add(run);
             }
             if ((best == null || run.file() > best.file()) && run.ids().contains(entryId)) {
                 best = run;
@@ -103,14 +103,15 @@ public final class EntryIndex implements AutoCloseable {
         if (best == null) {
             return null;
         }
-        boolean alone = best == nearest.run() && nearest.floor() == best.ids().first();
+        boolean noOverlap =
+                best == nearest.run() && nearest.floor() == best.ids().first();
         long last = Long.MAX_VALUE;
-        for (EntryRun run : reaching) {
+        for (EntryRun run : extending) {
             if (run.file() > best.file()) {
                 last = Math.min(last, run.ids().ceiling(entryId) - 1);
             }
         }
-        return new Winner(best, alone ? best.ids().first() : entryId, last);
+        return new CurrentRun(best, noOverlap ? best.ids().first() : entryId, last);
     }
 
     /**
@@ -120,7 +121,7 @@ public final class EntryIndex implements AutoCloseable {
      */
     public @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax) {
         try (Rows.Cursor cursor = runsOf(ledgerId)) {
-            Winner start = newest(cursor, ledgerId, entryId);
+            CurrentRun start = findCurrentRun(cursor, ledgerId, entryId);
             if (start == null) {
                 return null;
             }
@@ -208,7 +209,7 @@ public final class EntryIndex implements AutoCloseable {
     public long[] ledgers(long after, int countMax, Predicate<LedgerNote> wanted) {
         LongStream.Builder ids = LongStream.builder();
         int[] left = {countMax};
-        view(after, Integer.MAX_VALUE, note -> {
+        scanLedgers(after, Integer.MAX_VALUE, note -> {
             if (wanted.test(note)) {
                 ids.add(note.ledgerId());
                 left[0]--;
@@ -225,7 +226,7 @@ public final class EntryIndex implements AutoCloseable {
      * @param rowsMax the maximum number of rows to visit, so that a scan of millions of rows does not hog the loop
      * @return the last ledger id visited, from which to resume, or -1 if there are no more ledgers
      */
-    public long view(long after, int rowsMax, Predicate<LedgerNote> more) {
+    public long scanLedgers(long after, int rowsMax, Predicate<LedgerNote> visitor) {
         try (Rows.Cursor cursor = rowsOf(LEDGER)) {
             long last = -1;
             int left = rowsMax;
@@ -234,7 +235,7 @@ public final class EntryIndex implements AutoCloseable {
                     cursor.next()) {
                 last = ByteBuffer.wrap(cursor.key()).getLong(1);
                 LedgerRow row = LedgerRow.decode(last, cursor.value());
-                left = row.isDeleted() || more.test(row.note()) ? left - 1 : 0;
+                left = row.isDeleted() || visitor.test(row.note()) ? left - 1 : 0;
             }
             return left > 0 ? -1 : last;
         }
@@ -320,14 +321,16 @@ public final class EntryIndex implements AutoCloseable {
         }
         int[] count = {0};
         try (Rows.Cursor cursor = runsOf(run.ledgerId())) {
-            @Nullable Winner[] last = {null};
+            @Nullable CurrentRun[] last = {null};
             run.ids().forEach(id -> {
-                Winner winner = last[0];
-                if (winner == null || id > winner.last() || !winner.run().ids().contains(id)) {
-                    winner = newest(cursor, run.ledgerId(), id);
-                    last[0] = winner;
+                CurrentRun currentRun = last[0];
+                if (currentRun == null
+                        || id > currentRun.last()
+                        || !currentRun.run().ids().contains(id)) {
+                    currentRun = findCurrentRun(cursor, run.ledgerId(), id);
+                    last[0] = currentRun;
                 }
-                if (winner != null && winner.run().file() == run.file()) {
+                if (currentRun != null && currentRun.run().file() == run.file()) {
                     ids[count[0]++] = id;
                 }
             });
@@ -358,15 +361,15 @@ public final class EntryIndex implements AutoCloseable {
      * until {@link #dropped} is called.
      */
     public void retire(List<FileContents> files) {
-        Steps steps = new Steps();
+        BatchedChanges batch = new BatchedChanges();
         for (FileContents contents : files) {
             for (EntryRun run : contents.runs()) {
-                steps.add(new Rows.Change(runKey(run.ledgerId(), run.ids().first(), run.file()), null));
+                batch.add(new Rows.Change(runKey(run.ledgerId(), run.ids().first(), run.file()), null));
             }
-            steps.add(new Rows.Change(
+            batch.add(new Rows.Change(
                     fileKey(contents.file()), new FileUse(contents.file(), FileUse.State.RETIRED, 0, 0).encode()));
         }
-        steps.write();
+        batch.write();
         rows.sync();
     }
 
@@ -376,10 +379,10 @@ public final class EntryIndex implements AutoCloseable {
      * @param forgotten deleted ledgers that no remaining file has data of; their rows are removed too
      */
     public void dropped(long file, List<Long> forgotten) {
-        Steps steps = new Steps();
-        forgotten.forEach(ledgerId -> steps.add(new Rows.Change(ledgerKey(ledgerId), null)));
-        steps.add(new Rows.Change(fileKey(file), null));
-        steps.write();
+        BatchedChanges batch = new BatchedChanges();
+        forgotten.forEach(ledgerId -> batch.add(new Rows.Change(ledgerKey(ledgerId), null)));
+        batch.add(new Rows.Change(fileKey(file), null));
+        batch.write();
     }
 
     /**
@@ -388,17 +391,17 @@ public final class EntryIndex implements AutoCloseable {
      */
     public void publish(FileContents contents) {
         List<Rows.Change> changes = new ArrayList<>();
-        Steps removals = new Steps();
+        BatchedChanges removals = new BatchedChanges();
         TreeMap<Long, LedgerNote> ledgers = new TreeMap<>();
         for (LedgerNote note : contents.notes()) {
-            ledgers.merge(note.ledgerId(), note, LedgerNote::then);
+            ledgers.merge(note.ledgerId(), note, LedgerNote::merge);
         }
         for (EntryRun run : contents.runs()) {
             // A damaged file may contain a ledger's entries but have lost its note.
             ledgers.merge(
                     run.ledgerId(),
-                    LedgerNote.nothing(run.ledgerId()).withIds(run.ids().last(), -1),
-                    LedgerNote::then);
+                    LedgerNote.empty(run.ledgerId()).withIds(run.ids().last(), -1),
+                    LedgerNote::merge);
         }
         TreeMap<Long, Long> lastBefore = new TreeMap<>();
         for (LedgerNote note : ledgers.values()) {
@@ -420,7 +423,7 @@ public final class EntryIndex implements AutoCloseable {
             long floor = run.ids().first();
             if (before == null || floor <= before) {
                 try (Rows.Cursor cursor = runsOf(run.ledgerId())) {
-                    floor = makeRoom(cursor, run, changes);
+                    floor = adjustFloors(cursor, run, changes);
                 }
             }
             changes.add(
@@ -432,7 +435,7 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /** Lowers the floors of the existing runs that start inside {@code run}, and returns the floor of {@code run}. */
-    private static long makeRoom(Rows.Cursor cursor, EntryRun run, List<Rows.Change> changes) {
+    private static long adjustFloors(Rows.Cursor cursor, EntryRun run, List<Rows.Change> changes) {
         long ledgerId = run.ledgerId();
         long first = run.ids().first();
         long floor = first;
@@ -461,7 +464,7 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /** Writes changes in batches of bounded size. They need not be atomic, because they are repeated after a crash. */
-    private final class Steps {
+    private final class BatchedChanges {
         private final List<Rows.Change> changes = new ArrayList<>();
         // The bytes freed in each file, by file number.
         private final TreeMap<Long, Long> freed = new TreeMap<>();

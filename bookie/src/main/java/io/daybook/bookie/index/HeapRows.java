@@ -50,31 +50,31 @@ final class HeapRows implements Rows {
     }
 
     private final class HeapCursor implements Cursor {
-        private Map.@Nullable Entry<byte[], byte[]> at;
+        private Map.@Nullable Entry<byte[], byte[]> current;
 
         @Override
         public void seek(byte[] key) {
-            at = rows.ceilingEntry(key);
+            current = rows.ceilingEntry(key);
         }
 
         @Override
         public void seekBack(byte[] key) {
-            at = rows.floorEntry(key);
+            current = rows.floorEntry(key);
         }
 
         @Override
         public void next() {
-            at = rows.higherEntry(key());
+            current = rows.higherEntry(key());
         }
 
         @Override
         public void previous() {
-            at = rows.lowerEntry(key());
+            current = rows.lowerEntry(key());
         }
 
         @Override
         public boolean valid() {
-            return at != null;
+            return current != null;
         }
 
         @Override
@@ -88,15 +88,15 @@ final class HeapRows implements Rows {
         }
 
         private Map.Entry<byte[], byte[]> row() {
-            if (at == null) {
+            if (current == null) {
                 throw new IllegalStateException("the cursor is not positioned on a row");
             }
-            return at;
+            return current;
         }
 
         @Override
         public void close() {
-            at = null;
+            current = null;
         }
     }
 }

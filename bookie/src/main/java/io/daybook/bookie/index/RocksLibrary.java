@@ -44,26 +44,25 @@ final class RocksLibrary {
     private static void loadFromJar() {
         try {
             // Use a new directory that no other user can write to.
-            File folder =
-                    Files.createTempDirectory("daybook-rocksdb-").toFile();
+            File directory = Files.createTempDirectory("daybook-rocksdb-").toFile();
             // Clean up even if the JVM shuts down while the library is being loaded.
-            folder.deleteOnExit();
+            directory.deleteOnExit();
             try {
-                NativeLibraryLoader.getInstance().loadLibrary(folder.getPath());
+                NativeLibraryLoader.getInstance().loadLibrary(directory.getPath());
             } finally {
-                delete(folder.toPath());
+                delete(directory.toPath());
             }
         } catch (IOException failure) {
             throw new UncheckedIOException("RocksDB's library cannot be loaded: " + failure.getMessage(), failure);
         }
     }
 
-    private static void delete(Path folder) throws IOException {
-        try (var files = Files.newDirectoryStream(folder)) {
+    private static void delete(Path directory) throws IOException {
+        try (var files = Files.newDirectoryStream(directory)) {
             for (Path file : files) {
                 Files.delete(file);
             }
         }
-        Files.delete(folder);
+        Files.delete(directory);
     }
 }

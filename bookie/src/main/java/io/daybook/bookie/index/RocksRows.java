@@ -55,8 +55,8 @@ final class RocksRows implements Rows {
     private final Path folder;
     private final LRUCache cache;
     private final Options options;
-    private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
-    private final ReadOptions reads = new ReadOptions().setVerifyChecksums(true);
+    private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
+    private final ReadOptions readOptions = new ReadOptions().setVerifyChecksums(true);
     private final RocksDB db;
     // Checked before each call, because using a closed RocksDB handle crashes the JVM.
     private volatile boolean closed;
@@ -75,7 +75,7 @@ final class RocksRows implements Rows {
             log.warn("the index in {} was marked as damaged; rebuilding it from the entry logs", folder);
             deleteAll(folder);
         }
-        makeFolder(folder);
+        createDirectory(folder);
         try {
             return openOnce(folder, memory, openFiles);
         } catch (RocksDBException failure) {
@@ -84,7 +84,7 @@ final class RocksRows implements Rows {
             }
             log.error("the index in {} is damaged; rebuilding it from the entry logs", folder, failure);
             deleteAll(folder);
-            makeFolder(folder);
+            createDirectory(folder);
         }
         try {
             return openOnce(folder, memory, openFiles);
@@ -152,7 +152,7 @@ final class RocksRows implements Rows {
     public byte @Nullable [] get(byte[] key) {
         checkOpen();
         try {
-            return db.get(reads, key);
+            return db.get(readOptions, key);
         } catch (RocksDBException failure) {
             throw failed(failure);
         }
@@ -161,7 +161,7 @@ final class RocksRows implements Rows {
     @Override
     public Cursor cursor() {
         checkOpen();
-        return new RocksCursor(db.newIterator(reads), List.of());
+        return new RocksCursor(db.newIterator(readOptions), List.of());
     }
 
     @Override
@@ -169,7 +169,8 @@ final class RocksRows implements Rows {
         checkOpen();
         Slice lower = new Slice(from);
         Slice upper = new Slice(to);
-        ReadOptions bounded = new ReadOptions(reads).setIterateLowerBound(lower).setIterateUpperBound(upper);
+        ReadOptions bounded =
+                new ReadOptions(readOptions).setIterateLowerBound(lower).setIterateUpperBound(upper);
         return new RocksCursor(db.newIterator(bounded), List.of(bounded, lower, upper));
     }
 
@@ -184,7 +185,7 @@ final class RocksRows implements Rows {
                     batch.put(change.key(), change.value());
                 }
             }
-            db.write(unlogged, batch);
+            db.write(writeOptions, batch);
         } catch (RocksDBException failure) {
             throw failed(failure);
         }
@@ -227,13 +228,11 @@ final class RocksRows implements Rows {
             db.closeE();
         } catch (RocksDBException failure) {
             log.warn(
-                    "the index in {} did not close cleanly; the next start restores any missing rows",
-                    folder,
-                    failure);
+                    "the index in {} did not close cleanly; the next start restores any missing rows", folder, failure);
         } finally {
             db.close();
-            reads.close();
-            unlogged.close();
+            readOptions.close();
+            writeOptions.close();
             options.close();
             cache.close();
         }
@@ -248,8 +247,8 @@ final class RocksRows implements Rows {
         }
         try {
             Files.write(folder.resolve(DAMAGED_MARK), new byte[0]);
-        } catch (IOException unmarked) {
-            failure.addSuppressed(unmarked);
+        } catch (IOException markFailure) {
+            failure.addSuppressed(markFailure);
         }
         return new BookieException.Damaged(
                 "the index in %s is damaged: %s; restart the bookie to rebuild it"
@@ -257,7 +256,7 @@ final class RocksRows implements Rows {
                 failure);
     }
 
-    private static void makeFolder(Path folder) {
+    private static void createDirectory(Path folder) {
         try {
             Directories.make(folder);
         } catch (IOException failure) {

@@ -20,12 +20,12 @@ import org.rocksdb.RocksIterator;
  * thread-safe.
  */
 public final class StoppedIndex implements AutoCloseable {
-    private static final int PAGE = 10_000;
+    private static final int PAGE_LEDGERS = 10_000;
 
-    private final ReadRows rows;
+    private final ReadOnlyRows rows;
     private final EntryIndex index;
 
-    private StoppedIndex(ReadRows rows) {
+    private StoppedIndex(ReadOnlyRows rows) {
         this.rows = rows;
         this.index = new EntryIndex(rows);
     }
@@ -35,27 +35,27 @@ public final class StoppedIndex implements AutoCloseable {
      *
      * @throws BookieException.Damaged if the index cannot be read
      */
-    public static StoppedIndex open(Path folder) {
-        if (Files.exists(folder.resolve(RocksRows.DAMAGED_MARK))) {
+    public static StoppedIndex open(Path directory) {
+        if (Files.exists(directory.resolve(RocksRows.DAMAGED_MARK))) {
             throw new BookieException.Damaged(
-                    "the index in %s is marked as damaged; the next start rebuilds it".formatted(folder), null);
+                    "the index in %s is marked as damaged; the next start rebuilds it".formatted(directory), null);
         }
         RocksLibrary.load();
         Options options = new Options().setParanoidChecks(true);
         // Otherwise RocksDB would write a log file into the directory.
         options.setLogger(new NoLog(options));
         try {
-            StoppedIndex opened = new StoppedIndex(new ReadRows(folder, options));
+            StoppedIndex opened = new StoppedIndex(new ReadOnlyRows(directory, options));
             if (opened.index.outdated()) {
                 opened.close();
                 throw new BookieException.Damaged(
-                        "the index in %s is of an earlier version; the next start rebuilds it".formatted(folder),
+                        "the index in %s is of an earlier version; the next start rebuilds it".formatted(directory),
                         null);
             }
             return opened;
         } catch (RocksDBException failure) {
             options.close();
-            throw damaged(folder, failure);
+            throw damaged(directory, failure);
         }
     }
 
@@ -68,10 +68,10 @@ public final class StoppedIndex implements AutoCloseable {
     public List<Long> ledgers() {
         List<Long> ledgers = new ArrayList<>();
         long last = -1;
-        for (long[] page = index.ledgers(last, PAGE, note -> true); page.length > 0; ) {
+        for (long[] page = index.ledgers(last, PAGE_LEDGERS, note -> true); page.length > 0; ) {
             Arrays.stream(page).forEach(ledgers::add);
             last = page[page.length - 1];
-            page = page.length < PAGE ? new long[0] : index.ledgers(last, PAGE, note -> true);
+            page = page.length < PAGE_LEDGERS ? new long[0] : index.ledgers(last, PAGE_LEDGERS, note -> true);
         }
         return ledgers;
     }
@@ -81,10 +81,10 @@ public final class StoppedIndex implements AutoCloseable {
         rows.close();
     }
 
-    private static BookieException.Damaged damaged(Path folder, RocksDBException failure) {
+    private static BookieException.Damaged damaged(Path directory, RocksDBException failure) {
         return new BookieException.Damaged(
                 "the index in %s cannot be read: %s; if it is damaged, the next start rebuilds it"
-                        .formatted(folder, failure.getMessage()),
+                        .formatted(directory, failure.getMessage()),
                 failure);
     }
 
@@ -97,35 +97,35 @@ public final class StoppedIndex implements AutoCloseable {
         protected void log(InfoLogLevel level, String message) {}
     }
 
-    private static final class ReadRows implements Rows {
-        private final Path folder;
+    private static final class ReadOnlyRows implements Rows {
+        private final Path directory;
         private final Options options;
-        private final ReadOptions reads = new ReadOptions().setVerifyChecksums(true);
+        private final ReadOptions readOptions = new ReadOptions().setVerifyChecksums(true);
         private final RocksDB db;
 
-        ReadRows(Path folder, Options options) throws RocksDBException {
-            this.folder = folder;
+        ReadOnlyRows(Path directory, Options options) throws RocksDBException {
+            this.directory = directory;
             this.options = options;
-            this.db = RocksDB.openReadOnly(options, folder.toString());
+            this.db = RocksDB.openReadOnly(options, directory.toString());
         }
 
         @Override
         public byte @Nullable [] get(byte[] key) {
             try {
-                return db.get(reads, key);
+                return db.get(readOptions, key);
             } catch (RocksDBException failure) {
-                throw damaged(folder, failure);
+                throw damaged(directory, failure);
             }
         }
 
         @Override
         public Cursor cursor() {
-            return new ReadCursor(folder, db.newIterator(reads));
+            return new ReadCursor(directory, db.newIterator(readOptions));
         }
 
         @Override
         public void write(List<Change> changes) {
-            throw new UnsupportedOperationException("the index in " + folder + " is read-only");
+            throw new UnsupportedOperationException("the index in " + directory + " is read-only");
         }
 
         @Override
@@ -141,12 +141,12 @@ public final class StoppedIndex implements AutoCloseable {
         @Override
         public void close() {
             db.close();
-            reads.close();
+            readOptions.close();
             options.close();
         }
     }
 
-    private record ReadCursor(Path folder, RocksIterator iterator) implements Rows.Cursor {
+    private record ReadCursor(Path directory, RocksIterator iterator) implements Rows.Cursor {
         @Override
         public void seek(byte[] key) {
             iterator.seek(key);
@@ -177,7 +177,7 @@ public final class StoppedIndex implements AutoCloseable {
                 iterator.status();
                 return false;
             } catch (RocksDBException failure) {
-                throw damaged(folder, failure);
+                throw damaged(directory, failure);
             }
         }
 

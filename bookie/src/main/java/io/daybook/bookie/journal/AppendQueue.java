@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The queue also tracks whether the journal loop is awake, so that only the first append of a burst has to wake it.
  */
 final class AppendQueue {
-    private static final int CHUNK = 1024;
+    private static final int CHUNK_ELEMENTS = 1024;
     // Fences and keys may exceed the limit by this many bytes (R31).
-    private static final long RESERVE = 1 << 20;
+    private static final long RESERVE_BYTES = 1 << 20;
 
-    private final MpscUnboundedArrayQueue<PendingAppend> waiting = new MpscUnboundedArrayQueue<>(CHUNK);
+    private final MpscUnboundedArrayQueue<PendingAppend> waiting = new MpscUnboundedArrayQueue<>(CHUNK_ELEMENTS);
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
     private final AtomicBoolean awake = new AtomicBoolean();
@@ -29,9 +29,9 @@ final class AppendQueue {
     /** Adds an append, or returns false if the queue is full. May be called from any loop. */
     boolean offer(PendingAppend append) {
         int charge = append.charge();
-        long limit = append.mayUseReserve() ? bytesMax + RESERVE : bytesMax;
-        long with = bytes.addAndGet(charge);
-        if (with > limit && with > charge) {
+        long limit = append.mayUseReserve() ? bytesMax + RESERVE_BYTES : bytesMax;
+        long newTotal = bytes.addAndGet(charge);
+        if (newTotal > limit && newTotal > charge) {
             // An empty queue accepts an append of any size. Otherwise an oversized append could never succeed.
             bytes.addAndGet(-charge);
             refused.incrementAndGet();
@@ -58,7 +58,7 @@ final class AppendQueue {
     }
 
     /** Subtracts the bytes of removed appends from the size of the queue. */
-    void left(long charge) {
+    void releaseBytes(long charge) {
         bytes.addAndGet(-charge);
     }
 

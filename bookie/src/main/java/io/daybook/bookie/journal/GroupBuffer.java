@@ -53,11 +53,11 @@ final class GroupBuffer {
 
     /** Copies the records of an append into the group. The payload is released later, when the caller is notified. */
     void add(PendingAppend append, int sequence, int mask) {
-        makeRoom(lengthWith(append.records, append.payloadLength()));
+        ensureCapacity(lengthWith(append.records, append.payloadLength()));
         ByteBuf payload = append.payload();
         if (append.group && payload != null) {
-            EntryGroup walk = new EntryGroup(payload);
-            for (int i = 0; walk.next(); i++) {
+            EntryGroup cursor = new EntryGroup(payload);
+            for (int i = 0; cursor.next(); i++) {
                 record(
                         append,
                         EntryHeader.ledgerId(payload),
@@ -66,7 +66,7 @@ final class GroupBuffer {
                         sequence + i,
                         mask);
             }
-            walk.rewind();
+            cursor.rewind();
         } else {
             record(append, append.ledgerId, append.entryId, payload, sequence, mask);
         }
@@ -102,14 +102,14 @@ final class GroupBuffer {
         return view.retainedSlice(0, length);
     }
 
-    private void makeRoom(int length) {
+    private void ensureCapacity(int length) {
         if (length > bytes.capacity()) {
             Check.state(
                     records == 0,
                     "a group of %s records would grow beyond its buffer of %s bytes",
                     records,
                     bytes.capacity());
-            bytes = AlignedMemory.larger(bytes.capacity(), length);
+            bytes = AlignedMemory.allocateLarger(bytes.capacity(), length);
             view = Unpooled.wrappedBuffer(bytes);
         }
     }

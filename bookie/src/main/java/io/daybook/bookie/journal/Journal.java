@@ -10,7 +10,7 @@ import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.Entropy;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.DurableLog;
-import io.daybook.bookie.journal.JournalDirectory.NoRoomException;
+import io.daybook.bookie.journal.JournalDirectory.NoSpaceException;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Journal implements DurableLog {
     // The idle time after which an idle marker is written. It must be written within 100 ms of the last group (R36).
-    private static final long MARKER_DELAY = 50_000_000;
+    private static final long MARKER_DELAY_NANOS = 50_000_000;
 
     private final JournalConfig config;
     private final Loop loop;
@@ -60,20 +60,20 @@ public final class Journal implements DurableLog {
     private @Nullable JournalFile next;
     private boolean preparing;
     // When the current file was started.
-    private long rolled;
+    private long fileStartNanos;
     // How long the previous file was in use, or 0 if there was none.
-    private long lasted;
+    private long previousFileNanos;
     // Whether the disk is too full for the next file.
-    private boolean full;
+    private boolean diskFull;
     // The pending retry of the next file's preparation on a full disk.
     private Loop.@Nullable Timer retry;
     // Whether a group is being written or synced.
-    private boolean busy;
+    private boolean commitInFlight;
     // Whether the last group still needs a later group or marker that records its sync.
     private boolean markerDue;
     private boolean markerScheduled;
     // When the last group became durable.
-    private long lastGroup;
+    private long lastSyncNanos;
     private @Nullable Promise<Void> closing;
 
     private Journal(
@@ -133,8 +133,6 @@ public final class Journal implements DurableLog {
         return promise;
     }
 
-    
-
     private static @Nullable Void refuse(Promise<Journal> promise, JournalConfig config, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         promise.completeExceptionally(new BookieException.Refused(
@@ -145,7 +143,7 @@ public final class Journal implements DurableLog {
     }
 
     private Journal started(boolean isNew) {
-        rolled = loop.clock().nanos();
+        fileStartNanos = loop.clock().nanos();
         if (isNew) {
             // A new journal has no file to recycle for a long time, so there is no reason to wait.
             prepareNext();
@@ -198,7 +196,7 @@ public final class Journal implements DurableLog {
             return;
         }
         if (queue.mustWake()) {
-            loop.execute(this::pass);
+            loop.execute(this::processQueue);
         }
     }
 
@@ -237,8 +235,8 @@ public final class Journal implements DurableLog {
     }
 
     /** Sets whether any disk of the bookie is nearly full. If so, the journal keeps no spare files. */
-    public void roomIsShort(boolean on) {
-        directory.roomIsShort(on);
+    public void setLowOnSpace(boolean on) {
+        directory.setLowOnSpace(on);
     }
 
     /**
@@ -251,7 +249,7 @@ public final class Journal implements DurableLog {
             if (closed == null) {
                 closed = loop.promise();
                 closing = closed;
-                pass();
+                processQueue();
             }
             closed.whenComplete((done, failed) -> promise.complete(null));
         });
@@ -261,8 +259,8 @@ public final class Journal implements DurableLog {
     // ---- the journal loop
 
     /** Starts to commit the next group, unless a commit is in flight. */
-    private void pass() {
-        while (!busy) {
+    private void processQueue() {
+        while (!commitInFlight) {
             if (failure != null) {
                 refuseQueued();
                 if (closing != null && !closing.isDone()) {
@@ -271,15 +269,15 @@ public final class Journal implements DurableLog {
                 return;
             }
             var group = new JournalGroup();
-            boolean waits = take(group);
+            boolean needsNextFile = fillGroup(group);
             if (buffer.records() > 0) {
                 commit(group);
                 // The end of the commit schedules this method again, after the loop's other tasks.
                 return;
             } else if (!group.isEmpty()) {
                 // The group has only barriers, and all earlier records are durable.
-                group.tell(null);
-            } else if (waits) {
+                group.complete(null);
+            } else if (needsNextFile) {
                 prepareNext();
                 // This method is scheduled again when the next file is ready.
                 return;
@@ -297,24 +295,24 @@ public final class Journal implements DurableLog {
      *
      * @return true if an append has to wait for the next file
      */
-    private boolean take(JournalGroup group) {
+    private boolean fillGroup(JournalGroup group) {
         var refused = new JournalGroup();
         long charge = 0;
-        boolean waits = false;
+        boolean needsNextFile = false;
         for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
             if (head.kind != null) {
                 int length = buffer.lengthWith(head.records, head.payloadLength());
                 boolean first = buffer.records() == 0;
-                if (length > room(head) && first && next != null) {
+                if (length > spaceFor(head) && first && next != null) {
                     roll(next);
                     continue;
                 }
-                if (length > room(head)) {
+                if (length > spaceFor(head)) {
                     if (!first) {
                         break;
                     }
-                    if (!full && !file.isEmpty()) {
-                        waits = true;
+                    if (!diskFull && !file.isEmpty()) {
+                        needsNextFile = true;
                         break;
                     }
                     queue.remove();
@@ -333,43 +331,43 @@ public final class Journal implements DurableLog {
             }
             group.add(head);
         }
-        queue.left(charge);
+        queue.releaseBytes(charge);
         if (!refused.isEmpty()) {
-            if (!full) {
+            if (!diskFull) {
                 // The next file may be large enough: after a start on a nearly full disk, the first file is small.
                 prepareNext();
             }
-            refused.tell(new BookieException.Overloaded(
+            refused.complete(new BookieException.Overloaded(
                     "journal %s is out of space: file %s is full and no further file is available; free up space on that disk"
                             .formatted(config.directory(), file.number())));
         }
-        return waits;
+        return needsNextFile;
     }
 
-    private long room(PendingAppend append) {
-        return next != null || append.mayUseReserve() ? file.room() : file.room() - file.reserve();
+    private long spaceFor(PendingAppend append) {
+        return next != null || append.mayUseReserve() ? file.remaining() : file.remaining() - file.reserve();
     }
 
     /** Writes and syncs the buffered group. Callers are acknowledged only after the sync. */
     private void commit(JournalGroup group) {
-        busy = true;
+        commitInFlight = true;
         int records = buffer.records();
         JournalPosition at = file.position();
         ByteBuf bytes = buffer.seal(at, file.records(), synced, mask);
         int size = bytes.readableBytes();
-        long begun = loop.clock().nanos();
+        long startNanos = loop.clock().nanos();
         Futures.whenDone(file.write(bytes, records), loop, (done, writeFailed) -> {
             if (writeFailed != null) {
-                lose(group, "a write at " + at + " failed", writeFailed);
+                failGroup(group, "a write at " + at + " failed", writeFailed);
             } else {
                 long written = loop.clock().nanos();
-                metrics.write.record(written - begun);
+                metrics.write.record(written - startNanos);
                 Futures.whenDone(file.sync(), loop, (durable, syncFailed) -> {
                     if (syncFailed != null) {
-                        lose(group, "a sync of file " + at.file() + " failed", syncFailed);
+                        failGroup(group, "a sync of file " + at.file() + " failed", syncFailed);
                     } else {
-                        lastGroup = loop.clock().nanos();
-                        measure(lastGroup - written, size, records, at);
+                        lastSyncNanos = loop.clock().nanos();
+                        recordMetrics(lastSyncNanos - written, size, records, at);
                         finish(group, records == 0);
                     }
                 });
@@ -377,42 +375,42 @@ public final class Journal implements DurableLog {
         });
     }
 
-    private void measure(long syncNanos, int size, int records, JournalPosition at) {
+    private void recordMetrics(long syncNanos, int size, int records, JournalPosition at) {
         metrics.sync.record(syncNanos);
         metrics.bytes.add(size);
         metrics.records.add(records);
-        metrics.slow.took(syncNanos, lastGroup, () -> "a sync of %d bytes at %s".formatted(size, at));
+        metrics.slow.took(syncNanos, lastSyncNanos, () -> "a sync of %d bytes at %s".formatted(size, at));
     }
 
     /** Acknowledges a group that has just become durable. */
     private void finish(JournalGroup group, boolean marker) {
-        busy = false;
+        commitInFlight = false;
         if (failure != null) {
             // Another failure stopped the journal while this group was in flight.
-            group.tell(failure);
+            group.complete(failure);
         } else {
             synced = file.position();
             written = synced;
             markerDue = !marker;
-            group.tell(null);
-            scheduleMarker(MARKER_DELAY);
-            if (file.wellUnderWay()) {
+            group.complete(null);
+            scheduleMarker(MARKER_DELAY_NANOS);
+            if (file.isQuarterFull()) {
                 if (preparing) {
                     directory.speedUp();
-                } else if (!full) {
+                } else if (!diskFull) {
                     prepareNext();
                 }
             }
         }
-        loop.execute(this::pass);
+        loop.execute(this::processQueue);
     }
 
-    private void lose(JournalGroup group, String what, Throwable cause) {
-        busy = false;
+    private void failGroup(JournalGroup group, String what, Throwable cause) {
+        commitInFlight = false;
         stop(what, cause);
         BookieException.Stopped stopped = failure;
         Check.state(stopped != null, "the journal was not stopped after a failed commit");
-        group.tell(stopped);
+        group.complete(stopped);
     }
 
     /** Stops the journal permanently, so that all pending and later appends fail (R32). */
@@ -427,7 +425,7 @@ public final class Journal implements DurableLog {
                 reason);
         failure = stopped;
         listener.onStopped(stopped);
-        loop.execute(this::pass);
+        loop.execute(this::processQueue);
     }
 
     private void refuseQueued() {
@@ -439,8 +437,8 @@ public final class Journal implements DurableLog {
                 charge += head.charge();
                 group.add(head);
             }
-            queue.left(charge);
-            group.tell(failure);
+            queue.releaseBytes(charge);
+            group.complete(failure);
         } while (!queue.sleep());
     }
 
@@ -455,10 +453,10 @@ public final class Journal implements DurableLog {
             markerScheduled = true;
             loop.schedule(delay, () -> {
                 markerScheduled = false;
-                long idle = loop.clock().nanos() - lastGroup;
-                if (idle < MARKER_DELAY) {
-                    scheduleMarker(MARKER_DELAY - idle);
-                } else if (!busy && failure == null) {
+                long idle = loop.clock().nanos() - lastSyncNanos;
+                if (idle < MARKER_DELAY_NANOS) {
+                    scheduleMarker(MARKER_DELAY_NANOS - idle);
+                } else if (!commitInFlight && failure == null) {
                     writeMarker();
                 }
             });
@@ -466,9 +464,9 @@ public final class Journal implements DurableLog {
     }
 
     private void writeMarker() {
-        if (file.room() < JournalFormat.BLOCK) {
+        if (file.remaining() < JournalFormat.BLOCK) {
             if (next == null) {
-                scheduleMarker(MARKER_DELAY);
+                scheduleMarker(MARKER_DELAY_NANOS);
                 return;
             }
             roll(next);
@@ -483,26 +481,26 @@ public final class Journal implements DurableLog {
             return;
         }
         preparing = true;
-        long nanos = full || file.wellUnderWay() ? 0 : lasted / 4;
+        long nanos = diskFull || file.isQuarterFull() ? 0 : previousFileNanos / 4;
         Futures.whenDone(directory.prepare(nanos, loop), loop, (ready, failed) -> {
             preparing = false;
             if (ready != null && failure == null) {
                 next = ready;
-                full = false;
+                diskFull = false;
             } else if (ready != null) {
                 // The journal was stopped in the meantime.
                 ready.close();
-            } else if (failed instanceof NoRoomException noRoom) {
-                full = true;
+            } else if (failed instanceof NoSpaceException noSpace) {
+                diskFull = true;
                 if (retry != null) {
                     // A release triggered this attempt before the timer fired.
                     retry.cancel();
                 }
-                retry = loop.schedule(noRoom.retryNanos, this::prepareNext);
+                retry = loop.schedule(noSpace.retryNanos, this::prepareNext);
             } else if (failed != null && !(failed instanceof CancellationException)) {
                 stop("the next file could not be prepared", failed);
             }
-            loop.execute(this::pass);
+            loop.execute(this::processQueue);
         });
     }
 
@@ -512,8 +510,8 @@ public final class Journal implements DurableLog {
             return null;
         });
         long now = loop.clock().nanos();
-        lasted = now - rolled;
-        rolled = now;
+        previousFileNanos = now - fileStartNanos;
+        fileStartNanos = now;
         file = to;
         mask = JournalFormat.mask(to.number(), directory.salt());
         next = null;
@@ -521,7 +519,7 @@ public final class Journal implements DurableLog {
     }
 
     private void finishClosing(Promise<Void> closed) {
-        if (markerDue && failure == null && (file.room() >= JournalFormat.BLOCK || next != null)) {
+        if (markerDue && failure == null && (file.remaining() >= JournalFormat.BLOCK || next != null)) {
             writeMarker();
             return;
         }

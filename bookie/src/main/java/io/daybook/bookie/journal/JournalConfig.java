@@ -70,13 +70,13 @@ public record JournalConfig(
     }
 
     /** Returns a copy with the given maximum file size. */
-    public JournalConfig withFileSizeMax(DataSize other) {
-        return new JournalConfig(directory, other, groupSizeMax, queueSizeMax, direct, moreDirectories);
+    public JournalConfig withFileSizeMax(DataSize size) {
+        return new JournalConfig(directory, size, groupSizeMax, queueSizeMax, direct, moreDirectories);
     }
 
     /** Returns a copy with the given maximum queue size. */
-    public JournalConfig withQueueSizeMax(DataSize other) {
-        return new JournalConfig(directory, fileSizeMax, groupSizeMax, other, direct, moreDirectories);
+    public JournalConfig withQueueSizeMax(DataSize size) {
+        return new JournalConfig(directory, fileSizeMax, groupSizeMax, size, direct, moreDirectories);
     }
 
     /** Returns the directories of all journals. */
@@ -103,8 +103,8 @@ public record JournalConfig(
      * @param section the section {@code bookie.journal}
      * @param defaultDirectory the journal directory to use if the section names none
      */
-    public static JournalConfig from(ConfigSection section, Path byDefault) {
-        JournalConfig defaults = in(byDefault);
+    public static JournalConfig from(ConfigSection section, Path defaultDirectory) {
+        JournalConfig defaults = in(defaultDirectory);
         DataSize group = section.size(
                 "group-size-max", defaults.groupSizeMax(), DataSize.bytes(JournalFormat.BLOCK), DataSize.mebibytes(16));
         DataSize queue =
@@ -113,16 +113,16 @@ public record JournalConfig(
             section.problem("queue-size-max", "is %s but must be at least group-size-max, %s".formatted(queue, group));
             queue = group;
         }
-        List<Path> directories = Directories.named(section.paths("directory", List.of(byDefault)));
+        List<Path> directories = Directories.resolveCommas(section.paths("directory", List.of(defaultDirectory)));
         return new JournalConfig(
-                        byDefault,
+                        defaultDirectory,
                         section.size(
                                 "file-size-max", defaults.fileSizeMax(), DataSize.mebibytes(16), DataSize.gibibytes(8)),
                         group,
                         queue,
                         section.bool("direct", defaults.direct()),
                         List.of())
-                .with(directories.isEmpty() ? List.of(byDefault) : directories);
+                .with(directories.isEmpty() ? List.of(defaultDirectory) : directories);
     }
 
     /** Returns a builder that starts from the defaults, with one journal in {@code directory}. */

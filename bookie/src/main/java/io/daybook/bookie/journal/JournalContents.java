@@ -22,7 +22,7 @@ record JournalContents(
         TreeSet<Long> files, boolean hasMark, @Nullable Mark mark, List<String> unfinished) {
 
     /** Lists the directory and reads the mark. Completes on {@code loop}. */
-    static CompletableFuture<JournalContents> look(Disk disk, Path directory, Loop loop) {
+    static CompletableFuture<JournalContents> read(Disk disk, Path directory, Loop loop) {
         return disk.list(directory, loop).thenCompose(names -> {
             var files = new TreeSet<Long>();
             for (String name : names) {

@@ -48,20 +48,20 @@ final class JournalDirectory {
     private static final Logger log = LoggerFactory.getLogger(JournalDirectory.class);
 
     /** The size of the first file. The size doubles with each file in use, up to the configured maximum. */
-    static final long FIRST_FILE = 64 << 20;
+    static final long FIRST_FILE_BYTES = 64 << 20;
 
     /** The minimum size of the file that is created when the bookie starts on a nearly full disk. */
-    private static final long SMALLEST_FILE = 1 << 20;
+    private static final long STARTUP_FILE_BYTES_MIN = 1 << 20;
 
     /**
      * The minimum size of later files, unless a smaller size is configured. The part of a file that is reserved for
      * fences has to last while the disk is full.
      */
-    private static final long SMALLEST_FURTHER = 16 << 20;
+    private static final long LATER_FILE_BYTES_MIN = 16 << 20;
 
     // The interval between checks for free space on a full disk.
-    private static final long ROOM_RETRY = 1_000_000_000;
-    private static final long FILL_RETRY_MAX = 64 * ROOM_RETRY;
+    private static final long DISK_FULL_RETRY_NANOS = 1_000_000_000;
+    private static final long FILL_BACKOFF_MAX_NANOS = 64 * DISK_FULL_RETRY_NANOS;
 
     // Released files beyond this number are deleted.
     private static final int SPARES_MAX = 16;
@@ -78,9 +78,9 @@ final class JournalDirectory {
     private final TreeSet<Long> damaged;
     private final ArrayDeque<Long> spares = new ArrayDeque<>();
     // Files that were prepared before the restart and contain no group yet.
-    private final ArrayDeque<Ready> unused = new ArrayDeque<>();
+    private final ArrayDeque<PreparedFile> unused = new ArrayDeque<>();
     // Whether a file has been requested since startup.
-    private boolean begun;
+    private boolean fileRequested;
     // While this is set, no spares are kept.
     private boolean lowOnSpace;
     // The most recent release. Releases run one at a time.
@@ -88,10 +88,10 @@ final class JournalDirectory {
     // The number of the most recently prepared file.
     private long highest;
     // The size limit and the backoff for the next attempt, after zero-filling a file ran out of space.
-    private long affordable = Long.MAX_VALUE;
-    private long fillRetry = ROOM_RETRY;
+    private long sizeLimit = Long.MAX_VALUE;
+    private long fillBackoffNanos = DISK_FULL_RETRY_NANOS;
     // Whether the file being prepared is needed soon, so that zero-filling must not be paced.
-    private volatile boolean pressed;
+    private volatile boolean urgent;
     // Whether preparation has been cancelled because the journal is closing.
     private volatile boolean stopped;
 
@@ -107,20 +107,20 @@ final class JournalDirectory {
     }
 
     /** Signals that the disk has no space for another journal file. */
-    static final class NoRoomException extends IOException {
+    static final class NoSpaceException extends IOException {
         private static final long serialVersionUID = 1;
 
         // How long the caller should wait before it retries.
         final long retryNanos;
 
-        NoRoomException(String message, long retryNanos) {
+        NoSpaceException(String message, long retryNanos) {
             super(message);
             this.retryNanos = retryNanos;
         }
     }
 
     /** A file that is ready for its first group. */
-    private record Ready(long number, long capacity) {}
+    private record PreparedFile(long number, long capacity) {}
 
     /** Opens the directory after replay, and deletes temporary files. Completes on {@code loop}. */
     static CompletableFuture<JournalDirectory> open(
@@ -131,19 +131,19 @@ final class JournalDirectory {
                 .thenCompose(made -> parent == null
                         ? CompletableFuture.<Void>completedFuture(null)
                         : disk.syncDirectory(parent, loop))
-                .thenCompose(made -> JournalContents.look(disk, directory, loop))
+                .thenCompose(made -> JournalContents.read(disk, directory, loop))
                 .thenCompose(contents ->
-                        deleteAll(contents.unfinished(), disk, directory, loop).thenApply(gone -> contents))
+                        deleteAll(contents.unfinished(), disk, directory, loop).thenApply(deleted -> contents))
                 .thenCompose(contents -> {
                     var markFile = new MarkFile(disk, directory, loop, contents.mark());
                     int salt = replayed.salt() != 0 ? replayed.salt() : (int) entropy.nextLong() | 1;
                     var damaged = new TreeSet<Long>(replayed.damagedFiles());
                     var opened = new JournalDirectory(config, disk, loop, markFile, salt, damaged);
-                    opened.sort(contents);
+                    opened.classifyFiles(contents);
                     return (contents.isNew()
                                     ? markFile.create(new JournalPosition(1, 0), 0, salt)
                                     : opened.findUnused(contents, replayed.tail())
-                                            .thenCompose(found -> opened.releaseWhatIsEmpty(replayed)))
+                                            .thenCompose(found -> opened.releaseAllIfIdle(replayed)))
                             .thenApply(done -> opened);
                 });
     }
@@ -157,12 +157,12 @@ final class JournalDirectory {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (long number : contents.files().tailSet(tail.file(), tailIsEmpty)) {
             if (!damaged.contains(number)) {
-                done = done.thenCompose(before -> readHead(number)).thenAccept(header -> {
+                done = done.thenCompose(before -> readFileHeader(number)).thenAccept(header -> {
                     if (header != null
                             && JournalFormat.isReadable(header)
                             && header.number() == number
                             && header.salt() == salt) {
-                        unused.add(new Ready(number, header.capacity()));
+                        unused.add(new PreparedFile(number, header.capacity()));
                     }
                 });
             }
@@ -174,7 +174,7 @@ final class JournalDirectory {
      * Releases all files if there is no prepared file and nothing was replayed. A start after a graceful shutdown can
      * then recycle a file, and needs no free space.
      */
-    private CompletableFuture<Void> releaseWhatIsEmpty(Replayed replayed) {
+    private CompletableFuture<Void> releaseAllIfIdle(Replayed replayed) {
         Mark current = mark.latest();
         if (current == null
                 || !unused.isEmpty()
@@ -183,10 +183,10 @@ final class JournalDirectory {
             return CompletableFuture.completedFuture(null);
         }
         return mark.advance(current, new JournalPosition(highest + 1, 0), highest)
-                .thenCompose(moved -> retire());
+                .thenCompose(moved -> recycleReleasedFiles());
     }
 
-    private CompletableFuture<@Nullable FileHeader> readHead(long number) {
+    private CompletableFuture<@Nullable FileHeader> readFileHeader(long number) {
         ByteBuf head = Unpooled.buffer(JournalFormat.BLOCK, JournalFormat.BLOCK);
         return DurableFiles.with(
                 disk.open(Layout.journalFile(config.directory(), number), Access.READ, loop),
@@ -197,7 +197,7 @@ final class JournalDirectory {
     /**
      * Classifies the files below the mark as spares, and the others as in use. Without a valid mark, all are in use.
      */
-    private void sort(JournalContents contents) {
+    private void classifyFiles(JournalContents contents) {
         Mark current = contents.mark();
         for (long number : contents.files()) {
             if (current != null
@@ -225,13 +225,13 @@ final class JournalDirectory {
      * @return a promise that completes on {@code caller}, or fails with {@link NoSpaceException} if a retry may succeed
      */
     Promise<JournalFile> prepare(long nanos, Loop caller) {
-        Promise<Ready> promise = caller.promise();
-        pressed = false;
+        Promise<PreparedFile> promise = caller.promise();
+        urgent = false;
         loop.execute(() -> promise.follow(prepareNext(nanos)));
         return promise.thenCompose(ready -> open(ready, caller));
     }
 
-    private CompletableFuture<JournalFile> open(Ready ready, Loop owner) {
+    private CompletableFuture<JournalFile> open(PreparedFile ready, Loop owner) {
         return disk.open(Layout.journalFile(config.directory(), ready.number()), access(), owner)
                 .thenApply(opened -> {
                     Check.state(
@@ -246,7 +246,7 @@ final class JournalDirectory {
 
     /** Stops pacing the current preparation, because the file will be needed soon. */
     void speedUp() {
-        pressed = true;
+        urgent = true;
     }
 
     /** Cancels preparation. A file that is being zero-filled fails with {@link CancellationException}. */
@@ -254,23 +254,23 @@ final class JournalDirectory {
         stopped = true;
     }
 
-    private CompletableFuture<Ready> prepareNext(long nanos) {
-        boolean first = !begun;
-        begun = true;
-        Ready waiting = unused.poll();
+    private CompletableFuture<PreparedFile> prepareNext(long nanos) {
+        boolean first = !fileRequested;
+        fileRequested = true;
+        PreparedFile waiting = unused.poll();
         if (waiting != null) {
             return CompletableFuture.completedFuture(waiting);
         }
         long number = highest + 1;
-        long size = Math.min(config.fileSizeMax().bytes(), FIRST_FILE << Math.min(20, inUse.size()));
-        long wanted = Math.min(size, affordable) / JournalFormat.BLOCK * JournalFormat.BLOCK;
+        long size = Math.min(config.fileSizeMax().bytes(), FIRST_FILE_BYTES << Math.min(20, inUse.size()));
+        long wanted = Math.min(size, sizeLimit) / JournalFormat.BLOCK * JournalFormat.BLOCK;
         Long spare = spares.poll();
         Path path = spare == null
                 ? Layout.unfinished(Layout.journalFile(config.directory(), number))
                 : Layout.journalFile(config.directory(), spare);
         CompletableFuture<Long> filled =
-                spare == null ? createFull(path, wanted, nanos, first) : growSpare(path, wanted, nanos);
-        return filled.thenCompose(capacity -> begin(path, number, capacity));
+                spare == null ? createZeroFilled(path, wanted, nanos, first) : growSpare(path, wanted, nanos);
+        return filled.thenCompose(capacity -> activate(path, number, capacity));
     }
 
     /**
@@ -279,24 +279,24 @@ final class JournalDirectory {
      * @param first whether the journal needs this file to start, in which case it may take more than a quarter of the
      *     free space
      */
-    private CompletableFuture<Long> createFull(Path path, long wanted, long nanos, boolean first) {
+    private CompletableFuture<Long> createZeroFilled(Path path, long wanted, long nanos, boolean first) {
         return disk.space(config.directory(), loop).thenCompose(space -> {
-            long least = Math.min(wanted, first ? SMALLEST_FILE : SMALLEST_FURTHER);
-            long needed = first ? least : 4 * least;
+            long sizeMin = Math.min(wanted, first ? STARTUP_FILE_BYTES_MIN : LATER_FILE_BYTES_MIN);
+            long needed = first ? sizeMin : 4 * sizeMin;
             return space.usable() < needed
-                    ? CompletableFuture.<Long>failedFuture(noRoom(needed, space.usable(), ROOM_RETRY))
-                    : createFull(path, Math.min(wanted, Math.max(least, quarter(space.usable()))), nanos);
+                    ? CompletableFuture.<Long>failedFuture(noSpace(needed, space.usable(), DISK_FULL_RETRY_NANOS))
+                    : createZeroFilled(path, Math.min(wanted, Math.max(sizeMin, quarter(space.usable()))), nanos);
         });
     }
 
-    private static long quarter(long room) {
-        return room / 4 / JournalFormat.BLOCK * JournalFormat.BLOCK;
+    private static long quarter(long freeBytes) {
+        return freeBytes / 4 / JournalFormat.BLOCK * JournalFormat.BLOCK;
     }
 
-    private CompletableFuture<Long> createFull(Path path, long size, long nanos) {
+    private CompletableFuture<Long> createZeroFilled(Path path, long size, long nanos) {
         return disk.create(path, access(), loop)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        Futures.cause(failure) instanceof DiskFullException full ? noRoom(full) : failure))
+                        Futures.cause(failure) instanceof DiskFullException full ? noSpace(full) : failure))
                 .thenCompose(file -> fill(file, 0, size, nanos)
                         .handle((filled, failure) -> failure == null ? null : Futures.cause(failure))
                         .thenCompose(failure -> file.close().thenApply(closed -> failure)))
@@ -310,13 +310,13 @@ final class JournalDirectory {
      * continuously. Any other failure is passed on as a disk error.
      */
     private CompletableFuture<Long> abandon(Path path, long size, Throwable failure) {
-        long pause = fillRetry;
-        fillRetry = Math.min(2 * pause, FILL_RETRY_MAX);
-        affordable = Math.max(SMALLEST_FURTHER, size / 2);
+        long backoffNanos = fillBackoffNanos;
+        fillBackoffNanos = Math.min(2 * backoffNanos, FILL_BACKOFF_MAX_NANOS);
+        sizeLimit = Math.max(LATER_FILE_BYTES_MIN, size / 2);
         return disk.space(config.directory(), loop)
-                .thenCompose(space -> disk.delete(path, loop).thenApply(gone -> space))
+                .thenCompose(space -> disk.delete(path, loop).thenApply(deleted -> space))
                 .thenCompose(space -> CompletableFuture.failedFuture(
-                        ranOut(failure, space, size) ? noRoom(size, space.usable(), pause) : failure));
+                        isOutOfSpace(failure, space, size) ? noSpace(size, space.usable(), backoffNanos) : failure));
     }
 
     /**
@@ -330,20 +330,21 @@ final class JournalDirectory {
                                 size -> grow(file, size / JournalFormat.BLOCK * JournalFormat.BLOCK, wanted, nanos)));
     }
 
-    private CompletableFuture<Long> grow(DiskFile file, long whole, long most, long nanos) {
-        if (whole >= most) {
-            return CompletableFuture.completedFuture(whole);
+    private CompletableFuture<Long> grow(DiskFile file, long currentSize, long sizeMax, long nanos) {
+        if (currentSize >= sizeMax) {
+            return CompletableFuture.completedFuture(currentSize);
         }
         return disk.space(config.directory(), loop).thenCompose(space -> {
-            long wanted = Math.min(most, quarter(whole + space.usable()));
-            if (whole >= wanted
-                    || space.usable() < wanted - whole + config.fileSizeMax().bytes()) {
-                return CompletableFuture.completedFuture(whole);
+            long wanted = Math.min(sizeMax, quarter(currentSize + space.usable()));
+            if (currentSize >= wanted
+                    || space.usable()
+                            < wanted - currentSize + config.fileSizeMax().bytes()) {
+                return CompletableFuture.completedFuture(currentSize);
             }
-            return fill(file, whole, wanted, nanos)
+            return fill(file, currentSize, wanted, nanos)
                     .handle((filled, failure) -> failure == null
                             ? CompletableFuture.completedFuture(wanted)
-                            : keepSize(whole, wanted, Futures.cause(failure)))
+                            : keepSize(currentSize, wanted, Futures.cause(failure)))
                     .thenCompose(capacity -> capacity);
         });
     }
@@ -352,10 +353,10 @@ final class JournalDirectory {
      * Handles a failure to grow a spare. If space ran out, the file is still usable at its old size. Any other failure
      * is passed on as a disk error.
      */
-    private CompletableFuture<Long> keepSize(long whole, long wanted, Throwable failure) {
+    private CompletableFuture<Long> keepSize(long currentSize, long wanted, Throwable failure) {
         return disk.space(config.directory(), loop)
-                .thenCompose(space -> ranOut(failure, space, wanted - whole)
-                        ? CompletableFuture.completedFuture(whole)
+                .thenCompose(space -> isOutOfSpace(failure, space, wanted - currentSize)
+                        ? CompletableFuture.completedFuture(currentSize)
                         : CompletableFuture.failedFuture(failure));
     }
 
@@ -363,20 +364,20 @@ final class JournalDirectory {
      * Returns whether a write failed for lack of space. The exception type is checked first, because space may have
      * been freed since. The free space is the fallback for errors that are not recognized as a full disk.
      */
-    private static boolean ranOut(Throwable failure, Disk.Space space, long wanted) {
+    private static boolean isOutOfSpace(Throwable failure, Disk.Space space, long wanted) {
         return failure instanceof DiskFullException
                 || (space.usable() < wanted && !(failure instanceof CancellationException));
     }
 
     private CompletableFuture<Void> fill(DiskFile file, long from, long to, long nanos) {
         Promise<Void> filled = loop.promise();
-        fillOn(file, from, from, to, new WriteRateLimiter(loop.clock().nanos(), nanos, to - from), filled);
+        fillFrom(file, from, from, to, new WriteRateLimiter(loop.clock().nanos(), nanos, to - from), filled);
         return filled.thenCompose(done -> file.sync());
     }
 
     /** Writes zeros from {@code at} in paced pieces. Writing at full speed would delay journal syncs on this disk. */
-    private void fillOn(DiskFile file, long from, long at, long to, WriteRateLimiter rate, Promise<Void> filled) {
-        long end = Math.min(to, at + (pressed ? WriteRateLimiter.PIECE_BYTES_MAX : rate.pieceBytes()));
+    private void fillFrom(DiskFile file, long from, long at, long to, WriteRateLimiter rate, Promise<Void> filled) {
+        long end = Math.min(to, at + (urgent ? WriteRateLimiter.PIECE_BYTES_MAX : rate.pieceBytes()));
         Futures.whenDone(file.preallocate(end), loop, (done, failure) -> {
             if (failure != null) {
                 filled.completeExceptionally(failure);
@@ -385,10 +386,10 @@ final class JournalDirectory {
             } else if (end == to) {
                 filled.complete(null);
             } else {
-                Runnable next = () -> fillOn(file, from, end, to, rate, filled);
-                long pause = pressed ? 0 : rate.pauseNanos(loop.clock().nanos(), end - from);
-                if (pause > 0) {
-                    loop.schedule(pause, next);
+                Runnable next = () -> fillFrom(file, from, end, to, rate, filled);
+                long backoffNanos = urgent ? 0 : rate.pauseNanos(loop.clock().nanos(), end - from);
+                if (backoffNanos > 0) {
+                    loop.schedule(backoffNanos, next);
                 } else {
                     loop.execute(next);
                 }
@@ -397,7 +398,7 @@ final class JournalDirectory {
     }
 
     /** Writes the header of a zero-filled or recycled file, and renames the file to its final name. */
-    private CompletableFuture<Ready> begin(Path path, long number, long capacity) {
+    private CompletableFuture<PreparedFile> activate(Path path, long number, long capacity) {
         Path finished = Layout.journalFile(config.directory(), number);
         ByteBuffer header = ByteBuffer.allocateDirect(2 * JournalFormat.BLOCK)
                 .alignedSlice(JournalFormat.BLOCK)
@@ -412,25 +413,25 @@ final class JournalDirectory {
                 .thenCompose(renamed -> disk.syncDirectory(config.directory(), loop))
                 .thenApply(durable -> {
                     highest = number;
-                    affordable = Long.MAX_VALUE;
-                    fillRetry = ROOM_RETRY;
+                    sizeLimit = Long.MAX_VALUE;
+                    fillBackoffNanos = DISK_FULL_RETRY_NANOS;
                     inUse.add(number);
-                    return new Ready(number, capacity);
+                    return new PreparedFile(number, capacity);
                 });
     }
 
-    private NoRoomException noRoom(long wanted, long usable, long retryNanos) {
-        return new NoRoomException(
+    private NoSpaceException noSpace(long wanted, long usable, long retryNanos) {
+        return new NoSpaceException(
                 "another journal file in %s needs %s bytes, but only %s are free; free up space on that disk, or raise its quota"
                         .formatted(config.directory(), wanted, usable),
                 retryNanos);
     }
 
     /** Reports that a file could not be created at all, for example because the disk has no free inodes. */
-    private NoRoomException noRoom(DiskFullException full) {
-        return new NoRoomException(
+    private NoSpaceException noSpace(DiskFullException full) {
+        return new NoSpaceException(
                 "cannot create another journal file in %s: %s".formatted(config.directory(), full.getMessage()),
-                ROOM_RETRY);
+                DISK_FULL_RETRY_NANOS);
     }
 
     private Access access() {
@@ -447,7 +448,7 @@ final class JournalDirectory {
         Promise<Void> promise = caller.promise();
         loop.execute(() -> {
             releases = releases.thenCompose(before -> advance(position, currentFile))
-                    .thenCompose(moved -> retire());
+                    .thenCompose(moved -> recycleReleasedFiles());
             promise.follow(releases);
         });
         return promise;
@@ -465,7 +466,7 @@ final class JournalDirectory {
         return mark.advance(current, position, currentFile);
     }
 
-    private CompletableFuture<Void> retire() {
+    private CompletableFuture<Void> recycleReleasedFiles() {
         Mark current = mark.latest();
         if (current == null) {
             return CompletableFuture.completedFuture(null);
@@ -479,8 +480,7 @@ final class JournalDirectory {
                 Path kept = Layout.damagedJournalFile(config.directory(), number);
                 // Without this sync, a crash could undo the rename, and the file would be recycled.
                 done = done.thenCompose(before -> disk.rename(path, kept, loop))
-                        .thenCompose(
-                                renamed -> disk.syncDirectory(config.directory(), loop));
+                        .thenCompose(renamed -> disk.syncDirectory(config.directory(), loop));
             } else if (spares.size() < SPARES_MAX && !lowOnSpace) {
                 spares.add(number);
             } else {
@@ -491,13 +491,16 @@ final class JournalDirectory {
     }
 
     /** Sets whether disk space is low. If so, spares are deleted, and so is each file when it is released. */
-    void roomIsShort(boolean on) {
+    void setLowOnSpace(boolean on) {
         loop.execute(() -> {
             lowOnSpace = on;
             for (Long spare = on ? spares.poll() : null; spare != null; spare = spares.poll()) {
                 Path path = Layout.journalFile(config.directory(), spare);
-                disk.delete(path, loop).exceptionally(stays -> {
-                    log.warn("cannot delete spare journal file {}; it will be reused after the next start", path, stays);
+                disk.delete(path, loop).exceptionally(deleteFailure -> {
+                    log.warn(
+                            "cannot delete spare journal file {}; it will be reused after the next start",
+                            path,
+                            deleteFailure);
                     return null;
                 });
             }

@@ -39,12 +39,12 @@ final class JournalFile {
     }
 
     /** Returns the number of unused bytes. */
-    long room() {
+    long remaining() {
         return capacity - offset;
     }
 
     /** Returns whether more than a quarter of the file is used. */
-    boolean wellUnderWay() {
+    boolean isQuarterFull() {
         return offset > capacity / 4;
     }
 

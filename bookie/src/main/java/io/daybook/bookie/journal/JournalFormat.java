@@ -39,7 +39,7 @@ final class JournalFormat {
     // "DBJM" in ASCII.
     private static final int MARK_MAGIC = 0x44424A4D;
     // A header's checksum covers the bytes after the magic number and the checksum field.
-    private static final int SUMMED_FROM = 8;
+    private static final int CHECKSUM_START = 8;
     private static final int HEADER = 64;
 
     private JournalFormat() {}
@@ -89,7 +89,7 @@ final class JournalFormat {
         into.putInt(FILE_MAGIC).putInt(0).putInt(header.version()).putInt(BLOCK);
         into.putLong(header.number()).putLong(header.capacity()).putInt(header.salt());
         zeroTo(into, at + BLOCK);
-        into.putInt(at + 4, checksum(into, at + SUMMED_FROM, at + HEADER, new CRC32C()));
+        into.putInt(at + 4, checksum(into, at + CHECKSUM_START, at + HEADER, new CRC32C()));
     }
 
     static FileHeader fileHeader(long number, long capacity, int salt) {
@@ -121,7 +121,7 @@ final class JournalFormat {
         into.putLong(at + 40, header.synced().file());
         into.putLong(at + 48, header.synced().offset());
         into.putLong(at + 56, 0);
-        into.putInt(at + 4, checksum(into, at + SUMMED_FROM, at + GROUP_HEADER, crc) ^ mask);
+        into.putInt(at + 4, checksum(into, at + CHECKSUM_START, at + GROUP_HEADER, crc) ^ mask);
     }
 
     /**
@@ -132,7 +132,7 @@ final class JournalFormat {
         if (from.limit() - at < GROUP_HEADER
                 || from.getInt(at) != GROUP_MAGIC
                 || from.getLong(at + 8) != number
-                || from.getInt(at + 4) != (checksum(from, at + SUMMED_FROM, at + GROUP_HEADER, crc) ^ mask)) {
+                || from.getInt(at + 4) != (checksum(from, at + CHECKSUM_START, at + GROUP_HEADER, crc) ^ mask)) {
             return null;
         }
         var header = new GroupHeader(
@@ -222,7 +222,7 @@ final class JournalFormat {
                 .putLong(mark.position().offset());
         into.putLong(mark.lastFile());
         zeroTo(into, at + BLOCK);
-        into.putInt(at + 4, checksum(into, at + SUMMED_FROM, at + HEADER, new CRC32C()));
+        into.putInt(at + 4, checksum(into, at + CHECKSUM_START, at + HEADER, new CRC32C()));
     }
 
     /** Decodes the mark in the slot at index {@code at}, or returns null if it is invalid. */
@@ -242,7 +242,7 @@ final class JournalFormat {
     private static boolean isHeader(ByteBuffer from, int at, int magic) {
         return from.limit() - at >= HEADER
                 && from.getInt(at) == magic
-                && from.getInt(at + 4) == checksum(from, at + SUMMED_FROM, at + HEADER, new CRC32C());
+                && from.getInt(at + 4) == checksum(from, at + CHECKSUM_START, at + HEADER, new CRC32C());
     }
 
     /** Computes the checksum of a range, without changing the buffer's position or limit. */

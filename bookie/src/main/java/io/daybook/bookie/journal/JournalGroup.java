@@ -15,55 +15,55 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 final class JournalGroup {
-    private final List<Share> shares = new ArrayList<>(4);
+    private final List<CallerBatch> batches = new ArrayList<>(4);
     // The batch of the previous append. Consecutive appends usually come from the same loop.
-    private @Nullable Share last;
+    private @Nullable CallerBatch last;
 
     boolean isEmpty() {
-        return shares.isEmpty();
+        return batches.isEmpty();
     }
 
     void add(PendingAppend append) {
-        Share share = last;
-        if (share == null || share.caller != append.caller) {
-            share = shareOf(append);
-            last = share;
+        CallerBatch batch = last;
+        if (batch == null || batch.caller != append.caller) {
+            batch = batchFor(append);
+            last = batch;
         }
-        share.add(append);
+        batch.add(append);
     }
 
     /** Completes all appends, each on its caller's loop and in append order. A null {@code failure} means success. */
-    void tell(@Nullable BookieException failure) {
-        for (Share share : shares) {
-            share.failure = failure;
+    void complete(@Nullable BookieException failure) {
+        for (CallerBatch batch : batches) {
+            batch.failure = failure;
             try {
-                share.caller.execute(share);
+                batch.caller.execute(batch);
             } catch (RejectedExecutionException closed) {
                 // The caller's loop has been closed, so only the payloads need to be released.
-                share.release();
+                batch.release();
             }
         }
     }
 
-    private Share shareOf(PendingAppend append) {
-        for (Share share : shares) {
-            if (share.caller == append.caller) {
-                return share;
+    private CallerBatch batchFor(PendingAppend append) {
+        for (CallerBatch batch : batches) {
+            if (batch.caller == append.caller) {
+                return batch;
             }
         }
-        var share = new Share(append.caller);
-        shares.add(share);
-        return share;
+        var batch = new CallerBatch(append.caller);
+        batches.add(batch);
+        return batch;
     }
 
     /** The appends of one caller loop, as a linked list. */
-    private static final class Share implements Runnable {
+    private static final class CallerBatch implements Runnable {
         private final Loop caller;
         private @Nullable PendingAppend first;
         private @Nullable PendingAppend last;
         private @Nullable BookieException failure;
 
-        Share(Loop caller) {
+        CallerBatch(Loop caller) {
             this.caller = caller;
         }
 

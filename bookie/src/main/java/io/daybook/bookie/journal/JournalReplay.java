@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JournalReplay {
     // The size of a read, unless a single group is larger.
-    private static final int CHUNK = 1 << 20;
+    private static final int READ_BYTES = 1 << 20;
 
     private final JournalConfig config;
     private final Disk disk;
@@ -55,8 +55,8 @@ public final class JournalReplay {
     private int salt;
     private long records;
     // The position of the first corruption, or null if there is none.
-    private @Nullable JournalPosition where;
-    private String why = "";
+    private @Nullable JournalPosition firstDamage;
+    private String damageReason = "";
 
     // The file being read.
     private @Nullable DiskFile file;
@@ -66,7 +66,7 @@ public final class JournalReplay {
     private long offset;
     private int mask;
     // Whether the header of the current file has been processed.
-    private boolean headed;
+    private boolean headerRead;
 
     // The buffered bytes of the file, starting at offset chunkStart.
     private @Nullable ByteBuf chunk;
@@ -106,7 +106,7 @@ public final class JournalReplay {
      */
     public static Promise<Replayed> run(JournalConfig config, Disk disk, Loop loop, Visitor visitor) {
         var replay = new JournalReplay(config, disk, loop, visitor);
-        loop.run(() -> replay.goOnAfter(JournalContents.look(disk, config.directory(), loop), replay::begin));
+        loop.run(() -> replay.continueAfter(JournalContents.read(disk, config.directory(), loop), replay::begin));
         return replay.outcome;
     }
 
@@ -116,26 +116,26 @@ public final class JournalReplay {
             salt = mark.salt();
             end = mark.position();
             files.addAll(contents.files().tailSet(end.file()));
-            checkAllThere(contents, mark);
+            checkNoFileMissing(contents, mark);
         } else {
             files.addAll(contents.files());
             if (!files.isEmpty()) {
                 end = new JournalPosition(files.getFirst(), 0);
             }
             if (!contents.isNew()) {
-                damage(end, contents.hasMark() ? "the mark is damaged" : "the mark is missing");
+                recordDamage(end, contents.hasMark() ? "the mark is damaged" : "the mark is missing");
             }
         }
         nextFile();
     }
 
-    private void checkAllThere(JournalContents contents, Mark mark) {
+    private void checkNoFileMissing(JournalContents contents, Mark mark) {
         long last = Math.max(
                 mark.lastFile(),
                 contents.files().isEmpty() ? 0 : contents.files().last());
         for (long each = mark.position().file(); each <= last; each++) {
             if (!contents.files().contains(each)) {
-                damage(new JournalPosition(each, 0), "journal file %s is missing".formatted(each));
+                recordDamage(new JournalPosition(each, 0), "journal file %s is missing".formatted(each));
                 return;
             }
         }
@@ -144,14 +144,14 @@ public final class JournalReplay {
     private void nextFile() {
         Long first = files.poll();
         if (first == null) {
-            conclude();
+            finish();
             return;
         }
         number = first;
-        headed = false;
-        goOnAfter(disk.open(Layout.journalFile(config.directory(), number), Access.READ, loop), opened -> {
+        headerRead = false;
+        continueAfter(disk.open(Layout.journalFile(config.directory(), number), Access.READ, loop), opened -> {
             file = opened;
-            goOnAfter(opened.size(), length -> {
+            continueAfter(opened.size(), length -> {
                 size = length;
                 offset = 0;
                 chunkStart = 0;
@@ -164,26 +164,26 @@ public final class JournalReplay {
     private void advance() {
         while (!outcome.isDone()) {
             if (group != null) {
-                if (!handOver(group)) {
+                if (!deliver(group)) {
                     return;
                 }
             } else if (offset + BLOCK > size) {
-                if (!headed) {
-                    damage(new JournalPosition(number, 0), "file %s has no header".formatted(number));
+                if (!headerRead) {
+                    recordDamage(new JournalPosition(number, 0), "file %s has no header".formatted(number));
                 }
                 endFile();
                 return;
-            } else if (!available(BLOCK)) {
+            } else if (!ensureBuffered(BLOCK)) {
                 return;
-            } else if (!headed) {
-                readHead();
+            } else if (!headerRead) {
+                readFileHeader();
             } else if (!readGroup()) {
                 return;
             }
         }
     }
 
-    private void readHead() {
+    private void readFileHeader() {
         FileHeader header = JournalFormat.readFileHeader(bytes(BLOCK), 0);
         if (header != null && !JournalFormat.isReadable(header)) {
             fail(new BookieException.Refused(
@@ -192,17 +192,17 @@ public final class JournalReplay {
             return;
         }
         if (header == null || header.number() != number) {
-            damage(new JournalPosition(number, 0), "the header of file %s is damaged".formatted(number));
+            recordDamage(new JournalPosition(number, 0), "the header of file %s is damaged".formatted(number));
         } else {
             salt = header.salt();
             if (header.capacity() > size) {
-                damage(
+                recordDamage(
                         new JournalPosition(number, size),
                         "file %s has %s bytes, but its header says %s".formatted(number, size, header.capacity()));
             }
         }
         mask = JournalFormat.mask(number, salt);
-        headed = true;
+        headerRead = true;
         offset = end.file() == number ? Math.max(FILE_HEADER, end.offset()) : FILE_HEADER;
     }
 
@@ -210,7 +210,7 @@ public final class JournalReplay {
     private boolean readGroup() {
         GroupHeader header = JournalFormat.readGroupHeader(bytes(BLOCK), 0, number, mask, crc);
         if (header != null && header.offset() != offset) {
-            damage(
+            recordDamage(
                     new JournalPosition(number, offset),
                     "a group written for offset %s was found at offset %s of file %s"
                             .formatted(header.offset(), offset, number));
@@ -221,12 +221,12 @@ public final class JournalReplay {
             offset += BLOCK;
             return true;
         }
-        if (!available(header.length())) {
+        if (!ensureBuffered(header.length())) {
             return false;
         }
         if (header.synced().compareTo(end) > 0) {
             damaged.add(header.synced().file());
-            damage(
+            recordDamage(
                     end,
                     "data from %s on is lost, although the group at offset %s of file %s shows that the journal was synced up to %s"
                             .formatted(end, offset, number, header.synced()));
@@ -238,7 +238,7 @@ public final class JournalReplay {
     }
 
     /** Passes the group's remaining records to the visitor. Returns false if replay has to wait for the visitor. */
-    private boolean handOver(GroupHeader header) {
+    private boolean deliver(GroupHeader header) {
         ByteBuffer bytes = bytes(header.length());
         int bodyEnd = GROUP_HEADER + header.body();
         while (recordIndex < header.records()) {
@@ -247,14 +247,14 @@ public final class JournalReplay {
             if (length < 0) {
                 break;
             }
-            CompletableFuture<Void> wait = handOver(header, bytes, recordAt, length);
+            CompletableFuture<Void> wait = deliver(header, bytes, recordAt, length);
             recordAt += length;
             recordIndex++;
             if (outcome.isDone()) {
                 return true;
             }
             if (wait != null && !(wait.isDone() && !wait.isCompletedExceptionally())) {
-                goOnAfter(wait, done -> advance());
+                continueAfter(wait, done -> advance());
                 return false;
             }
         }
@@ -266,7 +266,7 @@ public final class JournalReplay {
         return true;
     }
 
-    private @Nullable CompletableFuture<Void> handOver(GroupHeader header, ByteBuffer bytes, int at, int length) {
+    private @Nullable CompletableFuture<Void> deliver(GroupHeader header, ByteBuffer bytes, int at, int length) {
         Kind kind = JournalFormat.recordKind(bytes, at);
         ByteBuf source = chunk;
         if (kind == null || source == null) {
@@ -291,12 +291,12 @@ public final class JournalReplay {
         file = null;
         dropChunk();
         if (done != null) {
-            goOnAfter(done.close(), closed -> nextFile());
+            continueAfter(done.close(), closed -> nextFile());
         }
     }
 
-    private void conclude() {
-        JournalPosition first = where;
+    private void finish() {
+        JournalPosition first = firstDamage;
         outcome.complete(
                 first == null
                         ? new Replayed.Clean(end, records, salt)
@@ -306,15 +306,15 @@ public final class JournalReplay {
                                 salt,
                                 List.copyOf(damaged),
                                 first,
-                                "journal %s: %s".formatted(config.directory(), why)));
+                                "journal %s: %s".formatted(config.directory(), damageReason)));
     }
 
     /** Records corruption. Only the first occurrence is reported, but all damaged files are remembered. */
-    private void damage(JournalPosition at, String sentence) {
+    private void recordDamage(JournalPosition at, String reason) {
         damaged.add(at.file());
-        if (where == null) {
-            where = at;
-            why = sentence;
+        if (firstDamage == null) {
+            firstDamage = at;
+            damageReason = reason;
         }
     }
 
@@ -324,13 +324,13 @@ public final class JournalReplay {
      * Returns true if {@code length} bytes at the current offset are buffered. Otherwise starts a read that calls
      * {@link #advance} when it completes, and returns false.
      */
-    private boolean available(int length) {
+    private boolean ensureBuffered(int length) {
         ByteBuf current = chunk;
         if (current != null && offset >= chunkStart && offset + length <= chunkStart + current.readableBytes()) {
             return true;
         }
         dropChunk();
-        int wanted = (int) Math.min(Math.max(CHUNK, length), size - offset);
+        int wanted = (int) Math.min(Math.max(READ_BYTES, length), size - offset);
         // The buffer is unpooled, because the visitor may keep records for a long time.
         ByteBuf fresh = Unpooled.wrappedBuffer(new byte[wanted]).clear();
         DiskFile source = file;
@@ -372,7 +372,7 @@ public final class JournalReplay {
     }
 
     /** Runs {@code step} in a new task after {@code before}, so that a long journal cannot overflow the stack. */
-    private <T> void goOnAfter(CompletableFuture<T> before, Step<T> step) {
+    private <T> void continueAfter(CompletableFuture<T> before, Step<T> step) {
         before.whenComplete((value, failure) -> {
             if (failure != null) {
                 loop.execute(() -> fail(failure));

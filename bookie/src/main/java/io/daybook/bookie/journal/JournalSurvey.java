@@ -32,7 +32,7 @@ public record JournalSurvey(List<Long> files, @Nullable JournalPosition mark, Re
      */
     public static CompletionStage<JournalSurvey> run(
             JournalConfig config, Disk disk, Loop loop, JournalReplay.Visitor visitor) {
-        return JournalContents.look(disk, config.directory(), loop)
+        return JournalContents.read(disk, config.directory(), loop)
                 .thenCompose(contents -> JournalReplay.run(config, disk, loop, visitor)
                         .thenCompose(replayed -> isTorn(config, contents, replayed.tail(), disk, loop)
                                 .thenApply(torn -> new JournalSurvey(
@@ -54,12 +54,12 @@ public record JournalSurvey(List<Long> files, @Nullable JournalPosition mark, Re
             return loop.completed(false);
         }
         long offset = Math.max(tail.offset(), JournalFormat.FILE_HEADER);
-        ByteBuf head = Unpooled.buffer(JournalFormat.GROUP_HEADER);
+        ByteBuf header = Unpooled.buffer(JournalFormat.GROUP_HEADER);
         return DurableFiles.with(
                 disk.open(Layout.journalFile(config.directory(), tail.file()), Access.READ, loop),
-                file -> file.read(offset, JournalFormat.GROUP_HEADER, head)
+                file -> file.read(offset, JournalFormat.GROUP_HEADER, header)
                         .thenApply(count -> count == JournalFormat.GROUP_HEADER
-                                && head.getLong(8) == tail.file()
-                                && head.getLong(16) == offset));
+                                && header.getLong(8) == tail.file()
+                                && header.getLong(16) == offset));
     }
 }

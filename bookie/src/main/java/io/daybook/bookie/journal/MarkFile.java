@@ -48,18 +48,18 @@ final class MarkFile {
         ByteBuf bytes = Unpooled.buffer(MARK_SLOTS * BLOCK, MARK_SLOTS * BLOCK);
         return DurableFiles.with(
                 disk.open(Layout.journalMark(directory), Access.READ, loop),
-                file -> file.read(0, MARK_SLOTS * BLOCK, bytes).thenApply(count -> best(bytes.nioBuffer())));
+                file -> file.read(0, MARK_SLOTS * BLOCK, bytes).thenApply(count -> newest(bytes.nioBuffer())));
     }
 
-    private static @Nullable Mark best(ByteBuffer slots) {
-        Mark best = null;
+    private static @Nullable Mark newest(ByteBuffer slots) {
+        Mark newest = null;
         for (int slot = 0; slot < MARK_SLOTS; slot++) {
             Mark mark = JournalFormat.readMark(slots, slot * BLOCK);
-            if (mark != null && (best == null || mark.serial() > best.serial())) {
-                best = mark;
+            if (mark != null && (newest == null || mark.serial() > newest.serial())) {
+                newest = mark;
             }
         }
-        return best;
+        return newest;
     }
 
     /** Creates or replaces the file, with {@code position} in both slots. The future completes when it is durable. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingAppend {
     // The estimated bytes of this object, its queue slot and the record header.
-    private static final int OVERHEAD = 96;
+    private static final int OVERHEAD_BYTES = 96;
 
     // Null for a barrier.
     final @Nullable Kind kind;
@@ -73,7 +73,7 @@ final class PendingAppend {
 
     /** Returns the number of bytes that this append counts towards the queue limit. */
     int charge() {
-        return OVERHEAD + records * JournalFormat.RECORD_HEADER + payloadLength();
+        return OVERHEAD_BYTES + records * JournalFormat.RECORD_HEADER + payloadLength();
     }
 
     /** Returns the total payload size of the records. */

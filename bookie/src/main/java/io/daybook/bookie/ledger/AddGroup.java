@@ -32,7 +32,7 @@ public abstract class AddGroup implements DurableLog.Completion {
     private @Nullable FrameAppend frame;
     // Null until a ledger starts to process the group.
     private @Nullable HostedLedger ledger;
-    private boolean lackedRoom;
+    private boolean waitedForSpace;
     // When the group first found the write cache full, on the loop's clock.
     private long waitStartNanos;
 
@@ -80,7 +80,7 @@ public abstract class AddGroup implements DurableLog.Completion {
      * Reports the result of {@code number} entries, starting at index {@code from}. The status is OK only if the
      * entries and the ledger's key are durable (R16).
      */
-    protected abstract void answered(int from, int number, Status status);
+    protected abstract void onResult(int from, int number, Status status);
 
     /** Returns the identity of the request's connection, or null if there is none; see {@link LedgerGuard}. */
     protected @Nullable Object connection() {
@@ -88,7 +88,7 @@ public abstract class AddGroup implements DurableLog.Completion {
     }
 
     /** Called when the group has to wait for a metadata lookup before its entries are processed. */
-    protected void waits() {}
+    protected void onMetadataLookup() {}
 
     /** Copies the entries to a private buffer. Must be called before any entry has been processed. */
     protected final void copyEntries(ByteBufAllocator allocator) {
@@ -102,7 +102,7 @@ public abstract class AddGroup implements DurableLog.Completion {
     }
 
     /** Retains the entries if they are still borrowed from the frame, so that the frame can be released. */
-    public final void keep() {
+    public final void retainEntries() {
         ByteBuf shared = entries;
         if (frame != null && shared != null) {
             entries = shared.retainedSlice();
@@ -122,10 +122,10 @@ public abstract class AddGroup implements DurableLog.Completion {
     /** Rejects the whole group. None of its entries may have taken effect. */
     final void refuse(Status status) {
         drop();
-        answered(0, count, status);
+        onResult(0, count, status);
     }
 
-    final void at(HostedLedger owner) {
+    final void setLedger(HostedLedger owner) {
         ledger = owner;
     }
 
@@ -157,7 +157,7 @@ public abstract class AddGroup implements DurableLog.Completion {
     }
 
     /** Returns a cursor over {@link #entries}, positioned before the first entry. */
-    final EntryGroup walk() {
+    final EntryGroup cursor() {
         return single ? EntryGroup.ofOne(entries()) : new EntryGroup(entries());
     }
 
@@ -170,7 +170,7 @@ public abstract class AddGroup implements DurableLog.Completion {
      * Appends the earlier groups of the same frame to the journal now, so that a ledger's entries are journaled in
      * arrival order.
      */
-    final void endSharing() {
+    final void flushFrame() {
         if (frame != null) {
             frame.append();
         }
@@ -180,8 +180,8 @@ public abstract class AddGroup implements DurableLog.Completion {
     final AddGroup entry(int index) {
         return new AddGroup(entries().retainedSlice(), key, recovery, highPriority) {
             @Override
-            protected void answered(int from, int number, Status status) {
-                AddGroup.this.answered(index, 1, status);
+            protected void onResult(int from, int number, Status status) {
+                AddGroup.this.onResult(index, 1, status);
             }
 
             @Override
@@ -220,13 +220,13 @@ public abstract class AddGroup implements DurableLog.Completion {
     /** Reports that the journal append of the first {@code number} entries has completed. */
     final void appended(int number, @Nullable BookieException failure) {
         HostedLedger owner = ledger();
-        answered(0, number, owner.durably(failure));
-        owner.ended();
+        onResult(0, number, owner.appendStatus(failure));
+        owner.endOperation();
     }
 
     /** Returns whether this group has already had to wait for space in the write cache. */
-    final boolean lackedRoom() {
-        return lackedRoom;
+    final boolean waitedForSpace() {
+        return waitedForSpace;
     }
 
     final long waitStartNanos() {
@@ -234,7 +234,7 @@ public abstract class AddGroup implements DurableLog.Completion {
     }
 
     final void startWaitingForSpace(long nanos) {
-        lackedRoom = true;
+        waitedForSpace = true;
         waitStartNanos = nanos;
     }
 }

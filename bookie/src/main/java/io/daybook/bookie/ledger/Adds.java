@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  */
 final class Adds {
     private static final Logger LOG = LoggerFactory.getLogger(Adds.class);
-    private static final long ROOM_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long CACHE_FULL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     // Shorter than the 5 s add timeout of Apache BookKeeper clients.
-    private static final long ROOM_WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(4);
+    private static final long CACHE_FULL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private final Loop loop;
     private final EntryStore store;
@@ -40,7 +40,7 @@ final class Adds {
     private final ExplicitLac.Queue explicitLacs;
     private final EntryCheck check = new EntryCheck();
     // Adds that wait for space in the write cache, oldest first. Each group has a single entry.
-    private final ArrayDeque<AddGroup> withoutRoom = new ArrayDeque<>();
+    private final ArrayDeque<AddGroup> waitingForSpace = new ArrayDeque<>();
     private boolean retryScheduled;
 
     Adds(Loop loop, LedgerServices services, ExplicitLac.Queue explicitLacs) {
@@ -52,26 +52,26 @@ final class Adds {
 
     /** Starts to process a group of adds. The ledger must be loaded. */
     void begin(HostedLedger ledger, AddGroup group) {
-        group.at(ledger);
+        group.setLedger(ledger);
         if (group.recovery) {
-            ledger.restoring();
+            ledger.onRecoveryAdd();
         }
         Status refusal = ledger.refusal(group);
         if (refusal != null) {
             group.refuse(refusal);
         } else if (!ledger.admits(group.connection(), !group.recovery)) {
-            group.waits();
-            ledger.firstRequests()
-                    .askAdd(group.key, group.recovery, group.connection(), () -> begin(ledger, group), group::refuse);
+            group.onMetadataLookup();
+            ledger.metadataCheck()
+                    .checkAdd(group.key, group.recovery, group.connection(), () -> begin(ledger, group), group::refuse);
         } else if (newAndInOrder(ledger, group)) {
             put(ledger, group);
         } else if (!group.single()) {
-            oneByOne(ledger, group, 0);
+            addIndividually(ledger, group, 0);
         } else if (!check.acceptable(
                 group.entries(), EntryHeader.entryId(group.entries()), group.recovery, ledger.digest())) {
             group.refuse(Status.BAD_REQUEST);
         } else {
-            lookForCopy(ledger, group);
+            checkForDuplicate(ledger, group);
         }
     }
 
@@ -80,29 +80,29 @@ final class Adds {
      */
     private boolean newAndInOrder(HostedLedger ledger, AddGroup group) {
         ByteBuf entries = group.entries();
-        EntryGroup walk = group.walk();
+        EntryGroup cursor = group.cursor();
         long last = ledger.lastEntry();
-        boolean good = true;
-        while (good && walk.next()) {
+        boolean valid = true;
+        while (valid && cursor.next()) {
             long entry = EntryHeader.entryId(entries);
-            good = entry > last && check.acceptable(entries, entry, group.recovery, ledger.digest());
+            valid = entry > last && check.acceptable(entries, entry, group.recovery, ledger.digest());
             last = entry;
         }
-        walk.rewind();
-        return good;
+        cursor.rewind();
+        return valid;
     }
 
     /** Processes the entries from {@code index} on individually, because each can affect the outcome of the next. */
-    private void oneByOne(HostedLedger ledger, AddGroup group, int index) {
-        group.endSharing();
+    private void addIndividually(HostedLedger ledger, AddGroup group, int index) {
+        group.flushFrame();
         AddGroup[] each = new AddGroup[group.count - index];
-        EntryGroup walk = group.walk();
-        for (int at = 0; walk.next(); at++) {
+        EntryGroup cursor = group.cursor();
+        for (int at = 0; cursor.next(); at++) {
             if (at >= index) {
                 each[at - index] = group.entry(at);
             }
         }
-        walk.rewind();
+        cursor.rewind();
         group.drop();
         for (AddGroup entry : each) {
             begin(ledger, entry);
@@ -113,7 +113,7 @@ final class Adds {
 
     private void put(HostedLedger ledger, AddGroup group) {
         if (!tryPut(ledger, group)) {
-            waitForRoom(ledger, group);
+            waitForSpace(ledger, group);
         }
     }
 
@@ -129,34 +129,34 @@ final class Adds {
         int end = from;
         int done = 0;
         long lac = -1;
-        boolean itsTurn = withoutRoom.isEmpty() || group.lackedRoom();
-        EntryGroup walk = group.walk();
-        while (itsTurn && walk.next()) {
+        boolean mayProceed = waitingForSpace.isEmpty() || group.waitedForSpace();
+        EntryGroup cursor = group.cursor();
+        while (mayProceed && cursor.next()) {
             long entry = EntryHeader.entryId(entries);
             if (!store.put(ledger.id(), entry, entries, loop)) {
                 break;
             }
             ledger.stored(entry);
             lac = Math.max(lac, EntryHeader.lastAddConfirmed(entries));
-            end = walk.end();
+            end = cursor.end();
             done++;
         }
-        walk.rewind();
+        cursor.rewind();
         if (done == group.count) {
             append(ledger, group, lac);
             return true;
         }
         if (done > 0) {
-            group.endSharing();
+            group.flushFrame();
             int number = done;
             ledger.appendKey();
-            ledger.began();
+            ledger.beginOperation();
             log.appendAll(
                     entries.retainedSlice(from, end - from), number, loop, failure -> group.appended(number, failure));
-            ledger.raise(lac);
+            ledger.raiseLac(lac);
         }
         if (!group.single()) {
-            oneByOne(ledger, group, done);
+            addIndividually(ledger, group, done);
         }
         return !group.single();
     }
@@ -164,33 +164,33 @@ final class Adds {
     /** Appends cached entries to the journal after the ledger's key, and raises the ledger's LAC to {@code lac}. */
     private void append(HostedLedger ledger, AddGroup group, long lac) {
         ledger.appendKey();
-        ledger.began();
+        ledger.beginOperation();
         if (group.frame() != null) {
             group.frame().add(group, lac);
         } else {
             group.appendTo(log, loop);
             explicitLacs.appendAll();
-            ledger.raise(lac);
+            ledger.raiseLac(lac);
         }
     }
 
     // ---- possible duplicates (single-entry groups only)
 
-    private void lookForCopy(HostedLedger ledger, AddGroup group) {
+    private void checkForDuplicate(HostedLedger ledger, AddGroup group) {
         long entryId = EntryHeader.entryId(group.entries());
         ByteBuf copy = store.cached(ledger.id(), entryId, loop);
         if (copy != null) {
-            keepCopy(ledger, group, copy);
+            handleDuplicate(ledger, group, copy);
             return;
         }
-        ledger.began();
+        ledger.beginOperation();
         Futures.whenDone(store.read(ledger.id(), entryId, loop), loop, (outcome, failure) -> {
-            copyLookedFor(ledger, group, outcome, failure);
-            ledger.ended();
+            onStoredCopyRead(ledger, group, outcome, failure);
+            ledger.endOperation();
         });
     }
 
-    private void copyLookedFor(
+    private void onStoredCopyRead(
             HostedLedger ledger, AddGroup group, @Nullable ReadOutcome outcome, @Nullable Throwable failure) {
         ByteBuf copy = outcome instanceof ReadOutcome.Found found ? found.body() : null;
         // The ledger may have been fenced during the read (R15).
@@ -202,9 +202,9 @@ final class Adds {
         if (refusal != null) {
             group.refuse(refusal);
         } else if (newer != null) {
-            keepCopy(ledger, group, newer);
+            handleDuplicate(ledger, group, newer);
         } else if (copy != null) {
-            keepCopy(ledger, group, copy);
+            handleDuplicate(ledger, group, copy);
         } else {
             // The stored entry is missing or unreadable, so the new copy replaces it (R19).
             put(ledger, group);
@@ -216,9 +216,9 @@ final class Adds {
      * rejected. The copy is journaled again before the add is acknowledged, because it may exist only in memory (R18,
      * R19).
      */
-    private void keepCopy(HostedLedger ledger, AddGroup group, ByteBuf copy) {
+    private void handleDuplicate(HostedLedger ledger, AddGroup group, ByteBuf copy) {
         DigestType digest = ledger.digest();
-        if (digest != null && !check.digestHolds(copy, digest)) {
+        if (digest != null && !check.digestMatches(copy, digest)) {
             copy.release();
             put(ledger, group);
         } else if (digest != null && !EntryCheck.sameContent(copy, group.entries(), digest)) {
@@ -243,26 +243,26 @@ final class Adds {
      * need a disk read to check for a duplicate, and the ledger's entries would be interleaved across two files.
      */
 
-    private void waitForRoom(HostedLedger ledger, AddGroup group) {
+    private void waitForSpace(HostedLedger ledger, AddGroup group) {
         long now = loop.clock().nanos();
-        if (!group.lackedRoom()) {
+        if (!group.waitedForSpace()) {
             group.startWaitingForSpace(now);
-            withoutRoom.addLast(group);
-        } else if (now - group.waitStartNanos() <= ROOM_WAIT_MAX_NANOS) {
+            waitingForSpace.addLast(group);
+        } else if (now - group.waitStartNanos() <= CACHE_FULL_TIMEOUT_NANOS) {
             // Keep its position at the head of the queue.
-            withoutRoom.addFirst(group);
+            waitingForSpace.addFirst(group);
         } else {
             group.refuse(Status.BUSY);
             return;
         }
-        ledger.began();
+        ledger.beginOperation();
         scheduleRetry();
     }
 
     private void scheduleRetry() {
         if (!retryScheduled) {
             retryScheduled = true;
-            loop.schedule(ROOM_RETRY_NANOS, () -> {
+            loop.schedule(CACHE_FULL_RETRY_NANOS, () -> {
                 retryScheduled = false;
                 retry();
             });
@@ -271,7 +271,7 @@ final class Adds {
 
     /** Retries the waiting adds in order, until one is queued again. No space can be freed during this task. */
     private void retry() {
-        for (AddGroup group = withoutRoom.poll(); group != null; group = withoutRoom.poll()) {
+        for (AddGroup group = waitingForSpace.poll(); group != null; group = waitingForSpace.poll()) {
             HostedLedger ledger = group.ledger();
             // The ledger may have been fenced while the add was waiting (R15).
             Status refusal = ledger.refusal(group);
@@ -279,12 +279,12 @@ final class Adds {
                 group.refuse(refusal);
             } else if (EntryHeader.entryId(group.entries()) <= ledger.lastEntry()) {
                 // Another copy of the entry may have been stored in the meantime.
-                lookForCopy(ledger, group);
+                checkForDuplicate(ledger, group);
             } else {
                 put(ledger, group);
             }
-            ledger.ended();
-            if (withoutRoom.peek() == group) {
+            ledger.endOperation();
+            if (waitingForSpace.peek() == group) {
                 return;
             }
         }
@@ -292,9 +292,9 @@ final class Adds {
 
     /** Fails all adds that are waiting for space. */
     void stop() {
-        for (AddGroup group = withoutRoom.poll(); group != null; group = withoutRoom.poll()) {
+        for (AddGroup group = waitingForSpace.poll(); group != null; group = waitingForSpace.poll()) {
             group.refuse(Status.IO_ERROR);
-            group.ledger().ended();
+            group.ledger().endOperation();
         }
     }
 }

@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
 final class Backlog {
     private static final int REQUESTS_MAX = 10_000;
 
-    private final ArrayDeque<Waiting> requests = new ArrayDeque<>();
+    private final ArrayDeque<QueuedRequest> requests = new ArrayDeque<>();
 
-    private record Waiting(Runnable go, StatusAnswer refused) {}
+    private record QueuedRequest(Runnable action, StatusCallback onRefused) {}
 
-    void add(Runnable go, StatusAnswer refused) {
+    void add(Runnable action, StatusCallback onRefused) {
         if (requests.size() >= REQUESTS_MAX) {
-            refused.done(Status.BUSY);
+            onRefused.done(Status.BUSY);
         } else {
-            requests.add(new Waiting(go, refused));
+            requests.add(new QueuedRequest(action, onRefused));
         }
     }
 
@@ -25,12 +25,12 @@ final class Backlog {
     }
 
     /** Runs all requests in order, or rejects them all if {@code refusal} is not null. */
-    void end(@Nullable Status refusal) {
-        for (Waiting request : requests) {
+    void drain(@Nullable Status refusal) {
+        for (QueuedRequest request : requests) {
             if (refusal == null) {
-                request.go.run();
+                request.action.run();
             } else {
-                request.refused.done(refusal);
+                request.onRefused.done(refusal);
             }
         }
     }

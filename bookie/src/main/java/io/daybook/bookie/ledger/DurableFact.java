@@ -41,27 +41,28 @@ final class DurableFact {
     }
 
     /** Calls {@code callback} with null once the record is durable, or with the failure if it could not be written. */
-    void await(Consumer<@Nullable BookieException> told) {
+    void await(Consumer<@Nullable BookieException> callback) {
         if (state == State.DURABLE) {
-            told.accept(null);
+            callback.accept(null);
             return;
         }
         if (state == State.MISSING) {
-            told.accept(new BookieException.Overloaded("the journal had no space for the ledger's record; retry later"));
+            callback.accept(
+                    new BookieException.Overloaded("the journal had no space for the ledger's record; retry later"));
             return;
         }
         if (waiting == null) {
             waiting = new ArrayDeque<>(2);
         }
-        waiting.add(told);
+        waiting.add(callback);
     }
 
     void done(@Nullable BookieException failure) {
         state = failure == null ? State.DURABLE : State.MISSING;
-        ArrayDeque<Consumer<@Nullable BookieException>> askers = waiting;
+        ArrayDeque<Consumer<@Nullable BookieException>> callbacks = waiting;
         waiting = null;
-        if (askers != null) {
-            askers.forEach(asker -> asker.accept(failure));
+        if (callbacks != null) {
+            callbacks.forEach(waiter -> waiter.accept(failure));
         }
     }
 }

@@ -39,7 +39,7 @@ final class EntryCheck {
                 return false;
             }
         }
-        return digestHolds(body, digest);
+        return digestMatches(body, digest);
     }
 
     /**
@@ -59,25 +59,24 @@ final class EntryCheck {
     }
 
     /** Verifies the entry's checksum. An HMAC digest always passes, because verifying it requires the password. */
-    boolean digestHolds(ByteBuf body, DigestType digest) {
+    boolean digestMatches(ByteBuf body, DigestType digest) {
         if (body.readableBytes() < EntryHeader.SIZE + digest.size()) {
             return false;
         }
         int at = body.readerIndex() + EntryHeader.SIZE;
         return switch (digest) {
-            case CRC32 -> body.getLong(at) == computed(crc32, body, digest);
-            case CRC32C -> body.getUnsignedInt(at) == computed(crc32c, body, digest);
+            case CRC32 -> body.getLong(at) == computeChecksum(crc32, body, digest);
+            case CRC32C -> body.getUnsignedInt(at) == computeChecksum(crc32c, body, digest);
             case HMAC, DUMMY -> true;
         };
     }
 
-    private static long computed(Checksum checksum, ByteBuf body, DigestType digest) {
+    private static long computeChecksum(Checksum checksum, ByteBuf body, DigestType digest) {
         checksum.reset();
         int payloadAt = EntryHeader.SIZE + digest.size();
         if (body.nioBufferCount() == 1) {
             // Netty reuses this ByteBuffer, which avoids an allocation.
-            ByteBuffer view =
-                    body.internalNioBuffer(body.readerIndex(), body.readableBytes());
+            ByteBuffer view = body.internalNioBuffer(body.readerIndex(), body.readableBytes());
             int from = view.position();
             int end = view.limit();
             checksum.update(view.limit(from + EntryHeader.SIZE));

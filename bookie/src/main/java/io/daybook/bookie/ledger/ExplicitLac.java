@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * an entry. Also holds the requests that wait for that packet to become durable (R63b).
  */
 final class ExplicitLac {
-    private static final int LAC_AT = 8;
+    private static final int LAC_OFFSET = 8;
 
     // Null until the first packet arrives.
     private byte @Nullable [] packet;
     private long lac = -1;
     // The requests that the next journal record will acknowledge.
-    private List<StatusAnswer> waiting = new ArrayList<>(1);
+    private List<StatusCallback> waiting = new ArrayList<>(1);
     // The number of journal records in flight.
     private int appending;
 
@@ -29,7 +29,7 @@ final class ExplicitLac {
     ExplicitLac(byte @Nullable [] stored) {
         if (stored != null) {
             packet = stored;
-            lac = ByteBuffer.wrap(stored).getLong(LAC_AT);
+            lac = ByteBuffer.wrap(stored).getLong(LAC_OFFSET);
         }
     }
 
@@ -52,29 +52,29 @@ final class ExplicitLac {
      *
      * @return whether the packet raised the LAC
      */
-    boolean offer(long offered, byte[] offeredPacket, StatusAnswer answer) {
+    boolean offer(long offered, byte[] offeredPacket, StatusCallback callback) {
         boolean raised = packet == null || offered > lac;
         if (raised) {
             packet = offeredPacket;
             lac = offered;
         } else if (durable()) {
-            answer.done(Status.OK);
+            callback.done(Status.OK);
             return false;
         }
-        waiting.add(answer);
+        waiting.add(callback);
         return raised;
     }
 
     /**
      * Starts a journal append of the highest packet. The returned callback completes the requests that are waiting now.
      */
-    StatusAnswer begin() {
-        List<StatusAnswer> answers = waiting;
+    StatusCallback begin() {
+        List<StatusCallback> callbacks = waiting;
         waiting = new ArrayList<>(1);
         appending++;
         return status -> {
             appending--;
-            answers.forEach(answer -> answer.done(status));
+            callbacks.forEach(callback -> callback.done(status));
         };
     }
 
@@ -87,7 +87,7 @@ final class ExplicitLac {
 
         private final Loop loop;
         private final Set<HostedLedger> ledgers = new LinkedHashSet<>();
-        private boolean timed;
+        private boolean timerScheduled;
 
         Queue(Loop loop) {
             this.loop = loop;
@@ -95,10 +95,10 @@ final class ExplicitLac {
 
         void add(HostedLedger ledger) {
             ledgers.add(ledger);
-            if (!timed) {
-                timed = true;
+            if (!timerScheduled) {
+                timerScheduled = true;
                 loop.schedule(WAIT_MAX_NANOS, () -> {
-                    timed = false;
+                    timerScheduled = false;
                     appendAll();
                 });
             }
@@ -109,9 +109,9 @@ final class ExplicitLac {
          */
         void appendAll() {
             if (!ledgers.isEmpty()) {
-                List<HostedLedger> now = List.copyOf(ledgers);
+                List<HostedLedger> snapshot = List.copyOf(ledgers);
                 ledgers.clear();
-                now.forEach(HostedLedger::appendLac);
+                snapshot.forEach(HostedLedger::appendLac);
             }
         }
     }

@@ -12,7 +12,7 @@ import java.util.Arrays;
  * <p>Used on one loop, while the frame is being dispatched to the ledgers.
  */
 public final class FrameAppend {
-    private static final int GROUPS_FIRST = 4;
+    private static final int INITIAL_CAPACITY = 4;
 
     // Borrowed from the caller.
     private final ByteBuf frame;
@@ -25,8 +25,8 @@ public final class FrameAppend {
     private int to;
     private int entries;
     private int count;
-    private AddGroup[] groups = new AddGroup[GROUPS_FIRST];
-    private long[] lacs = new long[GROUPS_FIRST];
+    private AddGroup[] groups = new AddGroup[INITIAL_CAPACITY];
+    private long[] lacs = new long[INITIAL_CAPACITY];
 
     FrameAppend(ByteBuf frame, Loop loop, DurableLog log, ExplicitLac.Queue explicitLacs) {
         this.frame = frame;
@@ -68,8 +68,8 @@ public final class FrameAppend {
         int number = count;
         ByteBuf bytes = frame.retainedSlice(from, to - from);
         int records = entries;
-        groups = new AddGroup[GROUPS_FIRST];
-        lacs = new long[GROUPS_FIRST];
+        groups = new AddGroup[INITIAL_CAPACITY];
+        lacs = new long[INITIAL_CAPACITY];
         entries = 0;
         count = 0;
         log.appendAll(bytes, records, loop, failure -> {
@@ -79,7 +79,7 @@ public final class FrameAppend {
         });
         explicitLacs.appendAll();
         for (int i = 0; i < number; i++) {
-            appended[i].ledger().raise(confirmed[i]);
+            appended[i].ledger().raiseLac(confirmed[i]);
         }
     }
 }

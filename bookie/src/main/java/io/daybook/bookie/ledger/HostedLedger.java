@@ -49,7 +49,7 @@ public final class HostedLedger {
     private boolean suspect;
     private boolean deleted;
     // Whether this copy is a candidate for removal as surplus. A recovery add clears the flag.
-    private boolean leaving;
+    private boolean surplus;
     private long lastEntry = -1;
     private long maxLac = -1;
     private DurableFact keyFact = new DurableFact(false);
@@ -59,7 +59,7 @@ public final class HostedLedger {
     // Null until the first long poll arrives.
     private @Nullable Set<LongPolls.Poll> polls;
     // Null until a request needs a metadata lookup.
-    private @Nullable FirstRequests firstRequests;
+    private @Nullable MetadataCheck metadataCheck;
 
     // The connections that a lookup has admitted, and the guard's epoch at that time.
     private @Nullable Object writerConnection;
@@ -69,7 +69,7 @@ public final class HostedLedger {
     // Requests that wait for the state to be loaded. Null once it is loaded.
     private @Nullable Backlog backlog = new Backlog();
     // The number of asynchronous operations in flight that will call back into this object.
-    private int pending;
+    private int operationsInFlight;
     // Whether this object has been removed from the registry.
     private boolean dropped;
     // Whether the ledger was accessed since the registry's last eviction sweep.
@@ -94,31 +94,31 @@ public final class HostedLedger {
      * @param fencing whether the read is part of a fence request; a read of the last entry may then report that there
      *     is none, even if the ledger is suspect (R81)
      */
-    public void read(long entryId, boolean fencing, ReadAnswer<ByteBuf> answer) {
-        registry.reads().read(this, entryId, fencing, answer);
+    public void read(long entryId, boolean fencing, ReadCallback<ByteBuf> callback) {
+        registry.reads().read(this, entryId, fencing, callback);
     }
 
     /** Reads consecutive entries, starting at {@code first} (not negative); see {@link EntryStore#readBatch}. */
-    public void readBatch(long first, int countMax, long bytesMax, ReadAnswer<List<ByteBuf>> answer) {
-        registry.reads().readBatch(this, first, countMax, bytesMax, answer);
+    public void readBatch(long first, int countMax, long bytesMax, ReadCallback<List<ByteBuf>> callback) {
+        registry.reads().readBatch(this, first, countMax, bytesMax, callback);
     }
 
     /**
      * Reads the entries {@code first} (not negative), {@code first + stride}, and so on; see
      * {@link EntryStore#readRecords}.
      */
-    public void readRecords(long first, int stride, int countMax, long bytesMax, ReadAnswer<StoredRecords> answer) {
-        registry.reads().readRecords(this, first, stride, countMax, bytesMax, answer);
+    public void readRecords(long first, int stride, int countMax, long bytesMax, ReadCallback<StoredRecords> callback) {
+        registry.reads().readRecords(this, first, stride, countMax, bytesMax, callback);
     }
 
     /** Lists the ids of all stored entries, in ascending order. */
-    public void list(ReadAnswer<long[]> answer) {
-        list(0, Long.MAX_VALUE, answer);
+    public void list(ReadCallback<long[]> callback) {
+        list(0, Long.MAX_VALUE, callback);
     }
 
     /** Lists the ids of the stored entries from {@code first} to {@code last}, in ascending order. */
-    public void list(long first, long last, ReadAnswer<long[]> answer) {
-        registry.reads().list(this, first, last, answer);
+    public void list(long first, long last, ReadCallback<long[]> callback) {
+        registry.reads().list(this, first, last, callback);
     }
 
     /** Maps an internal failure to a response status, which never says that an entry is absent (R27). */
@@ -138,7 +138,7 @@ public final class HostedLedger {
         if (key == null
                 || guard == null
                 || connection == null
-                || !services.lookup().asksMetadata()) {
+                || !services.lookup().readsMetadata()) {
             return key != null;
         }
         return admittedEpoch == guard.epoch() && connection.equals(normalAdd ? writerConnection : recoveryConnection);
@@ -164,7 +164,7 @@ public final class HostedLedger {
     }
 
     /** Compares the stored creation token with the one in the metadata, and returns whether the ledger id is reused. */
-    boolean compare(long metadataToken) {
+    boolean detectReuse(long metadataToken) {
         LedgerGuard guard = services.guard();
         return guard != null && key != null && guard.compare(id, key.creationToken(), metadataToken);
     }
@@ -176,12 +176,12 @@ public final class HostedLedger {
     }
 
     /** Returns whether {@code requestKey} is the ledger's master key. The comparison takes constant time (R115). */
-    boolean opens(byte[] askersKey) {
+    boolean matchesKey(byte[] requestKey) {
         if (knownKey != null) {
-            return MessageDigest.isEqual(knownKey, askersKey);
+            return MessageDigest.isEqual(knownKey, requestKey);
         }
-        if (key != null && key.matches(id, askersKey)) {
-            knownKey = registry.shared(askersKey);
+        if (key != null && key.matches(id, requestKey)) {
+            knownKey = registry.internKey(requestKey);
             return true;
         }
         return false;
@@ -194,19 +194,19 @@ public final class HostedLedger {
     }
 
     /** Returns the queue of requests that wait for a metadata lookup. */
-    FirstRequests firstRequests() {
-        if (firstRequests == null) {
-            firstRequests = new FirstRequests(this, loop, services.lookup());
+    MetadataCheck metadataCheck() {
+        if (metadataCheck == null) {
+            metadataCheck = new MetadataCheck(this, loop, services.lookup());
         }
-        return firstRequests;
+        return metadataCheck;
     }
 
     /** Stores the key of the first authorized request as the ledger's key. Does nothing if there already is one. */
-    void adopt(byte[] askersKey, LedgerLookup.Facts facts) {
+    void adopt(byte[] requestKey, LedgerLookup.Facts facts) {
         if (key == null) {
-            key = KeyRecord.of(id, askersKey, facts.digest()).withCreationToken(facts.creationToken());
+            key = KeyRecord.of(id, requestKey, facts.digest()).withCreationToken(facts.creationToken());
             digest = facts.digest();
-            knownKey = registry.shared(askersKey);
+            knownKey = registry.internKey(requestKey);
             saveState();
             LedgerGuard guard = services.guard();
             if (guard != null) {
@@ -224,54 +224,55 @@ public final class HostedLedger {
     }
 
     /** Returns the status for a completed append. A record is acknowledged only if the key is durable too (R16). */
-    Status durably(@Nullable BookieException failure) {
+    Status appendStatus(@Nullable BookieException failure) {
         return failure != null ? status(failure) : keyFact.durable() ? Status.OK : Status.BUSY;
     }
 
     // ---- fence
 
     /** Fences the ledger, so that it permanently rejects normal adds, and notifies {@code callback} (R23 to R26). */
-    public void fence(byte[] askersKey, FenceAnswer answer) {
-        whenLoaded(() -> fenceNow(askersKey, answer), answer::refused);
+    public void fence(byte[] requestKey, FenceCallback callback) {
+        whenLoaded(() -> fenceNow(requestKey, callback), callback::refused);
     }
 
-    private void fenceNow(byte[] askersKey, FenceAnswer answer) {
+    private void fenceNow(byte[] requestKey, FenceCallback callback) {
         if (deleted) {
-            answer.refused(Status.NO_SUCH_LEDGER);
+            callback.refused(Status.NO_SUCH_LEDGER);
             return;
         }
         if (reused()) {
             // The new ledger is effectively fenced, because no add is accepted for it.
-            answer.set(this);
-            answer.durable(Status.OK);
+            callback.set(this);
+            callback.durable(Status.OK);
             return;
         }
-        if (!admits(answer.connection(), false)) {
-            firstRequests()
-                    .askFence(askersKey, answer.connection(), () -> fenceNow(askersKey, answer), answer::refused);
+        if (!admits(callback.connection(), false)) {
+            metadataCheck()
+                    .checkFence(
+                            requestKey, callback.connection(), () -> fenceNow(requestKey, callback), callback::refused);
             return;
         }
-        if (!opens(askersKey)) {
-            answer.refused(Status.UNAUTHORIZED);
+        if (!matchesKey(requestKey)) {
+            callback.refused(Status.UNAUTHORIZED);
             return;
         }
         if (!fenced) {
             fenced = true;
             saveState();
             // End all long polls, so that their readers can notice the fence.
-            LongPolls.wake(polls, Long.MAX_VALUE, PollAnswer.NO_UPDATE);
+            LongPolls.wake(polls, Long.MAX_VALUE, PollCallback.NO_UPDATE);
         }
         // Keep this object in the registry while the callback runs.
-        began();
-        answer.set(this);
+        beginOperation();
+        callback.set(this);
         appendKey();
-        boolean writes = fenceFact.start();
+        boolean mustAppend = fenceFact.start();
         fenceFact.await(failure -> keyFact.await(keyFailure -> {
             BookieException first = failure != null ? failure : keyFailure;
-            answer.durable(first == null ? Status.OK : status(first));
-            ended();
+            callback.durable(first == null ? Status.OK : status(first));
+            endOperation();
         }));
-        if (writes) {
+        if (mustAppend) {
             append(DurableLog.Kind.FENCE, null, fenceFact::done);
         }
     }
@@ -279,10 +280,10 @@ public final class HostedLedger {
     // ---- deletion
 
     /** Responds OK if this bookie has state that {@link #markDeleted} would remove, and otherwise NO_SUCH_LEDGER. */
-    public void present(StatusAnswer answer) {
+    public void present(StatusCallback callback) {
         whenLoaded(
-                () -> answer.done(known() && !(deleted && keyFact.durable()) ? Status.OK : Status.NO_SUCH_LEDGER),
-                answer);
+                () -> callback.done(known() && !(deleted && keyFact.durable()) ? Status.OK : Status.NO_SUCH_LEDGER),
+                callback);
     }
 
     /**
@@ -290,16 +291,16 @@ public final class HostedLedger {
      * NO_SUCH_LEDGER (R65). Responds OK once the deletion is durable. If this bookie has nothing of the ledger, it
      * stores nothing and responds NO_SUCH_LEDGER.
      */
-    public void markDeleted(StatusAnswer answer) {
-        whenLoaded(() -> markDeletedNow(answer), answer);
+    public void markDeleted(StatusCallback callback) {
+        whenLoaded(() -> markDeletedNow(callback), callback);
     }
 
-    private void markDeletedNow(StatusAnswer answer) {
+    private void markDeletedNow(StatusCallback callback) {
         if (!known()) {
-            answer.done(Status.NO_SUCH_LEDGER);
+            callback.done(Status.NO_SUCH_LEDGER);
             return;
         }
-        leaving = false;
+        surplus = false;
         if (!deleted) {
             deleted = true;
             key = null;
@@ -313,22 +314,22 @@ public final class HostedLedger {
             fenced = false;
             fenceFact = new DurableFact(false);
             services.store().remove(id, loop);
-            if (!services.lookup().asksMetadata()) {
+            if (!services.lookup().readsMetadata()) {
                 // Without metadata lookups, the bookie has to remember the deletion itself.
                 saveState();
             }
-            LongPolls.wake(polls, Long.MAX_VALUE, PollAnswer.NO_UPDATE);
+            LongPolls.wake(polls, Long.MAX_VALUE, PollCallback.NO_UPDATE);
         }
-        began();
+        beginOperation();
         boolean first = keyFact.start();
         keyFact.await(failure -> {
-            if (failure == null && services.lookup().asksMetadata()) {
+            if (failure == null && services.lookup().readsMetadata()) {
                 // Metadata lookups reject late requests, so forget the ledger completely. Its id may be used again.
                 deleted = false;
                 keyFact = new DurableFact(false);
             }
-            answer.done(failure == null ? Status.OK : status(failure));
-            ended();
+            callback.done(failure == null ? Status.OK : status(failure));
+            endOperation();
         });
         if (first) {
             append(DurableLog.Kind.KEY, StoredLedger.tombstone(), keyFact::done);
@@ -339,30 +340,30 @@ public final class HostedLedger {
      * Marks this copy as surplus, because the ledger's metadata does not list this bookie. A recovery add before
      * {@link #dropSurplus} clears the mark (R68).
      */
-    public void markLeaving() {
+    public void markSurplus() {
         // Without metadata lookups the removal would be permanent, and the ledger could never be copied back.
-        whenLoaded(() -> leaving = known() && !deleted && services.lookup().asksMetadata(), unreadable -> {});
+        whenLoaded(() -> surplus = known() && !deleted && services.lookup().readsMetadata(), unreadable -> {});
     }
 
     /**
      * Removes a surplus copy like {@link #markDeleted}, but allows the ledger to be stored here again. Responds BUSY
      * and keeps the data if a recovery add has cleared the mark.
      */
-    public void dropLeaving(StatusAnswer answer) {
+    public void dropSurplus(StatusCallback callback) {
         whenLoaded(
                 () -> {
-                    if (leaving) {
-                        markDeletedNow(answer);
+                    if (surplus) {
+                        markDeletedNow(callback);
                     } else {
-                        answer.done(Status.BUSY);
+                        callback.done(Status.BUSY);
                     }
                 },
-                answer);
+                callback);
     }
 
     /** Called for each recovery add, whose sender may be about to add this bookie to the ledger's metadata. */
-    void restoring() {
-        leaving = false;
+    void onRecoveryAdd() {
+        surplus = false;
     }
 
     /**
@@ -370,7 +371,7 @@ public final class HostedLedger {
      * not found are then reported as absent again (R82). The fence may have been lost, so it is set in the same state
      * update: after a crash, the ledger is either fenced or still suspect.
      */
-    void trust() {
+    void clearSuspect() {
         whenLoaded(
                 () -> {
                     if (suspect && !deleted) {
@@ -386,7 +387,7 @@ public final class HostedLedger {
     /**
      * Marks the ledger as suspect after damage was found. No entry is reported as absent until it is repaired (R84).
      */
-    void distrust() {
+    void markSuspect() {
         whenLoaded(
                 () -> {
                     if (known() && !suspect && !deleted) {
@@ -448,7 +449,7 @@ public final class HostedLedger {
         if (reused()) {
             return Status.UNKNOWN_STATE; // The writer replaces this bookie.
         }
-        if (key != null && !opens(group.key)) {
+        if (key != null && !matchesKey(group.key)) {
             return Status.UNAUTHORIZED;
         }
         if (!group.recovery && (fenced || suspect)) {
@@ -470,7 +471,7 @@ public final class HostedLedger {
     // ---- last add confirmed
 
     /** Raises the LAC to at least {@code lac}, and completes the long polls that were waiting for that. */
-    void raise(long lac) {
+    void raiseLac(long lac) {
         if (lac > maxLac) {
             maxLac = lac;
             if (polls != null && !polls.isEmpty()) {
@@ -479,39 +480,41 @@ public final class HostedLedger {
         }
     }
 
-    void poll(long previousLac, long timeoutMillis, Object asker, PollAnswer answer, LongPolls room) {
+    void poll(long previousLac, long timeoutMillis, Object requester, PollCallback callback, LongPolls longPolls) {
         whenLoaded(
                 () -> {
                     if (absent()) {
-                        answer.refused(Status.NO_SUCH_LEDGER);
+                        callback.refused(Status.NO_SUCH_LEDGER);
                     } else if (maxLac > previousLac || timeoutMillis <= 0) {
-                        answer.due(this, PollAnswer.NO_UPDATE);
+                        callback.completed(this, PollCallback.NO_UPDATE);
                     } else {
                         polls = polls == null ? new LinkedHashSet<>() : polls;
-                        room.park(this, polls, previousLac, timeoutMillis, asker, answer);
+                        longPolls.park(this, polls, previousLac, timeoutMillis, requester, callback);
                     }
                 },
-                answer::refused);
+                callback::refused);
     }
 
-    void writeLac(byte[] askersKey, long lac, byte[] packet, StatusAnswer answer, ExplicitLac.Queue queue) {
-        whenLoaded(() -> writeLacNow(askersKey, lac, packet, answer, queue), answer);
+    void writeLac(byte[] requestKey, long lac, byte[] packet, StatusCallback callback, ExplicitLac.Queue queue) {
+        whenLoaded(() -> writeLacNow(requestKey, lac, packet, callback, queue), callback);
     }
 
-    private void writeLacNow(byte[] askersKey, long lac, byte[] packet, StatusAnswer answer, ExplicitLac.Queue queue) {
+    private void writeLacNow(
+            byte[] requestKey, long lac, byte[] packet, StatusCallback callback, ExplicitLac.Queue queue) {
         if (deleted || reused()) {
-            answer.done(Status.NO_SUCH_LEDGER);
+            callback.done(Status.NO_SUCH_LEDGER);
         } else if (services.gate().readOnly()) {
-            answer.done(Status.READ_ONLY);
+            callback.done(Status.READ_ONLY);
         } else if (key == null) {
-            firstRequests().askOther(askersKey, () -> writeLacNow(askersKey, lac, packet, answer, queue), answer);
-        } else if (!opens(askersKey)) {
-            answer.done(Status.UNAUTHORIZED);
+            metadataCheck()
+                    .checkOther(requestKey, () -> writeLacNow(requestKey, lac, packet, callback, queue), callback);
+        } else if (!matchesKey(requestKey)) {
+            callback.done(Status.UNAUTHORIZED);
         } else {
             explicitLac = explicitLac == null ? new ExplicitLac(null) : explicitLac;
-            if (explicitLac.offer(lac, packet, answer)) {
+            if (explicitLac.offer(lac, packet, callback)) {
                 saveState();
-                raise(lac);
+                raiseLac(lac);
             }
             if (!explicitLac.durable()) {
                 queue.add(this);
@@ -525,18 +528,18 @@ public final class HostedLedger {
         byte[] packet = storedLacPacket();
         if (highest != null && packet != null) {
             appendKey();
-            StatusAnswer answers = highest.begin();
-            append(DurableLog.Kind.LAC, packet, failure -> answers.done(durably(failure)));
+            StatusCallback callbacks = highest.begin();
+            append(DurableLog.Kind.LAC, packet, failure -> callbacks.done(appendStatus(failure)));
         }
     }
 
     // ---- persistence and life cycle
 
     private void append(DurableLog.Kind kind, byte @Nullable [] payload, DurableLog.Completion completion) {
-        began();
+        beginOperation();
         services.log().append(kind, id, -1, payload == null ? null : Unpooled.wrappedBuffer(payload), loop, failure -> {
             completion.done(failure);
-            ended();
+            endOperation();
         });
     }
 
@@ -556,21 +559,20 @@ public final class HostedLedger {
 
     /** Loads the ledger's state from the store. Requests are queued until that completes. */
     void load() {
-        pending++;
+        operationsInFlight++;
         Futures.whenDone(services.store().load(id, loop), loop, (stored, failure) -> {
-            Status broken = failure != null ? status(failure) : restore(stored);
-            Backlog asked = backlog;
+            Status error = failure != null ? status(failure) : restore(stored);
+            Backlog queued = backlog;
             backlog = null;
-            pending--;
-            if (broken != null) {
+            operationsInFlight--;
+            if (error != null) {
                 LOG.error("cannot read the stored state of a ledger; rejecting its requests ledger={}", id, failure);
                 // The next request creates a new object and tries again.
                 drop();
             }
-            if (asked != null
-                    && !asked.isEmpty()) {
-                        // An empty backlog means that the load completed synchronously, and the request has yet to run.
-                asked.end(broken);
+            if (queued != null && !queued.isEmpty()) {
+                // An empty backlog means that the load completed synchronously, and the request has yet to run.
+                queued.drain(error);
                 dropIfUnknown();
             }
         });
@@ -581,7 +583,7 @@ public final class HostedLedger {
         if (stored == null) {
             return null;
         }
-        if (stored.isDeleted() && services.lookup().asksMetadata()) {
+        if (stored.isDeleted() && services.lookup().readsMetadata()) {
             // A crash left this tombstone. It is not needed, because metadata lookups reject late requests.
             services.store().remove(id, loop);
             return null;
@@ -618,20 +620,20 @@ public final class HostedLedger {
      * Runs {@code action} once the state is loaded, immediately if it already is. Calls {@code refused} instead if
      * loading fails or too many requests are queued.
      */
-    void whenLoaded(Runnable go, StatusAnswer refused) {
+    void whenLoaded(Runnable action, StatusCallback refused) {
         if (backlog == null) {
-            go.run();
+            action.run();
             dropIfUnknown();
         } else {
-            backlog.add(go, refused);
+            backlog.add(action, refused);
         }
     }
 
     /** Returns whether this object can be evicted, because no operation is in flight and all of its state is stored. */
     boolean idle() {
         return backlog == null
-                && pending == 0
-                && !leaving
+                && operationsInFlight == 0
+                && !surplus
                 && ((key == null && !deleted) || keyFact.durable())
                 && (!fenced || fenceFact.durable())
                 && (polls == null || polls.isEmpty())
@@ -639,19 +641,19 @@ public final class HostedLedger {
     }
 
     /** Sets the flag that records recent use, and returns its previous value. */
-    boolean wasUsed(boolean from) {
+    boolean getAndSetUsed(boolean value) {
         boolean was = used;
-        used = from;
+        used = value;
         return was;
     }
 
     /** Records the start of an asynchronous operation that will call back into this object. */
-    void began() {
-        pending++;
+    void beginOperation() {
+        operationsInFlight++;
     }
 
-    void ended() {
-        pending--;
+    void endOperation() {
+        operationsInFlight--;
         dropIfUnknown();
     }
 
@@ -660,7 +662,7 @@ public final class HostedLedger {
      * ledgers cannot fill the memory (R117). Called after each operation.
      */
     void dropIfUnknown() {
-        if (pending == 0 && backlog == null && !known()) {
+        if (operationsInFlight == 0 && backlog == null && !known()) {
             drop();
         }
     }

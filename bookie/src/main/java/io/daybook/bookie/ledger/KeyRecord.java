@@ -84,8 +84,7 @@ public record KeyRecord(@Nullable DigestType digest, byte[] verifier, long creat
             }
         }
         throw new BookieException.Damaged(
-                "the key record of ledger %d has unknown digest type %d".formatted(ledgerId, number),
-                null);
+                "the key record of ledger %d has unknown digest type %d".formatted(ledgerId, number), null);
     }
 
     private static byte[] hash(long ledgerId, byte[] key) {

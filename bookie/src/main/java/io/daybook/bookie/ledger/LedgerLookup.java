@@ -25,7 +25,7 @@ public interface LedgerLookup {
         }
 
         @Override
-        public boolean asksMetadata() {
+        public boolean readsMetadata() {
             return false;
         }
     };
@@ -33,7 +33,7 @@ public interface LedgerLookup {
     /** Returns a lookup that reads from {@code ledgers} for the bookie {@code self}. It may be used from any loop. */
     static LedgerLookup in(LedgerMetadataStore ledgers, BookieId self) {
         return (ledgerId, owner) -> ledgers.readLinearizable(new LedgerId(ledgerId), owner)
-                .thenApply(record -> record == null ? null : Facts.of(record.value(), self));
+                .thenApply(metadata -> metadata == null ? null : Facts.of(metadata.value(), self));
     }
 
     /**
@@ -45,7 +45,7 @@ public interface LedgerLookup {
     /**
      * Returns whether lookups really read the metadata. If not, the bookie must remember every deletion itself (R65).
      */
-    default boolean asksMetadata() {
+    default boolean readsMetadata() {
         return true;
     }
 
@@ -60,23 +60,23 @@ public interface LedgerLookup {
      */
     record Facts(
             boolean open,
-            boolean here,
+            boolean inEnsemble,
             byte @Nullable [] masterKey,
             @Nullable DigestType digest,
             long creationToken) {
 
         /** Creates facts without a creation token. */
-        public Facts(boolean open, boolean here, byte @Nullable [] masterKey, @Nullable DigestType digest) {
-            this(open, here, masterKey, digest, 0);
+        public Facts(boolean open, boolean inEnsemble, byte @Nullable [] masterKey, @Nullable DigestType digest) {
+            this(open, inEnsemble, masterKey, digest, 0);
         }
 
-        private static Facts of(LedgerMetadata record, BookieId self) {
+        private static Facts of(LedgerMetadata metadata, BookieId self) {
             return new Facts(
-                    record.state() == LedgerState.OPEN,
-                    record.lastFragment().bookies().contains(self),
-                    record.hasPassword() ? LedgerKeys.masterKey(record.password()) : null,
-                    record.hasPassword() ? record.digestType() : null,
-                    record.creationToken());
+                    metadata.state() == LedgerState.OPEN,
+                    metadata.lastFragment().bookies().contains(self),
+                    metadata.hasPassword() ? LedgerKeys.masterKey(metadata.password()) : null,
+                    metadata.hasPassword() ? metadata.digestType() : null,
+                    metadata.creationToken());
         }
     }
 }

@@ -30,7 +30,7 @@ public final class LedgerRegistry {
     private final ExplicitLac.Queue explicitLacs;
     private final Adds adds;
     private final Reads reads;
-    private int sweepAt;
+    private int sweepThreshold;
     private byte[] lastKey = new byte[0];
 
     /**
@@ -48,21 +48,21 @@ public final class LedgerRegistry {
         this.explicitLacs = new ExplicitLac.Queue(loop);
         this.adds = new Adds(loop, services, explicitLacs);
         this.reads = new Reads(loop, services.store());
-        this.sweepAt = residentMax;
+        this.sweepThreshold = residentMax;
     }
 
     /** Returns the object for a ledger, creating it if necessary. It may be used only within the current task. */
     public HostedLedger ledger(long ledgerId) {
         HostedLedger ledger = ledgers.get(ledgerId);
         if (ledger == null) {
-            if (ledgers.size() >= sweepAt) {
+            if (ledgers.size() >= sweepThreshold) {
                 sweep();
             }
             ledger = new HostedLedger(ledgerId, loop, services, this);
             ledgers.put(ledgerId, ledger);
             ledger.load();
         }
-        ledger.wasUsed(true);
+        ledger.getAndSetUsed(true);
         return ledger;
     }
 
@@ -95,14 +95,14 @@ public final class LedgerRegistry {
      * Responds OK once everything that this loop has appended so far is durable. As in Apache BookKeeper, the ledger
      * need not exist.
      */
-    public void force(StatusAnswer answer) {
+    public void force(StatusCallback callback) {
         services.log()
-                .barrier(loop, failure -> answer.done(failure == null ? Status.OK : HostedLedger.status(failure)));
+                .barrier(loop, failure -> callback.done(failure == null ? Status.OK : HostedLedger.status(failure)));
     }
 
     /** Stores an explicit LAC (R63b). {@code packet} is returned to readers as it is, and must not be modified. */
-    public void writeLac(long ledgerId, byte[] askersKey, long lac, byte[] packet, StatusAnswer answer) {
-        ledger(ledgerId).writeLac(askersKey, lac, packet, answer, explicitLacs);
+    public void writeLac(long ledgerId, byte[] requestKey, long lac, byte[] packet, StatusCallback callback) {
+        ledger(ledgerId).writeLac(requestKey, lac, packet, callback, explicitLacs);
     }
 
     /**
@@ -112,23 +112,23 @@ public final class LedgerRegistry {
      * @param timeoutMillis the maximum time to wait; 0 or less responds immediately
      * @param requester identifies the connection, for {@link #abandon}
      */
-    public void poll(long ledgerId, long previousLac, long timeoutMillis, Object asker, PollAnswer answer) {
-        ledger(ledgerId).poll(previousLac, timeoutMillis, asker, answer, polls);
+    public void poll(long ledgerId, long previousLac, long timeoutMillis, Object requester, PollCallback callback) {
+        ledger(ledgerId).poll(previousLac, timeoutMillis, requester, callback, polls);
     }
 
     /** Cancels all long polls of {@code requester}, whose connection has closed (R63a). */
-    public void abandon(Object asker) {
-        polls.abandon(asker);
+    public void abandon(Object requester) {
+        polls.abandon(requester);
     }
 
-    /** Clears the suspect flag of a ledger that is complete again; see {@link HostedLedger#trust}. */
-    public void trust(long ledgerId) {
-        ledger(ledgerId).trust();
+    /** Clears the suspect flag of a ledger that is complete again; see {@link HostedLedger#clearSuspect}. */
+    public void clearSuspect(long ledgerId) {
+        ledger(ledgerId).clearSuspect();
     }
 
-    /** Marks a ledger with damaged entries as suspect; see {@link HostedLedger#distrust}. */
-    public void distrust(long ledgerId) {
-        ledger(ledgerId).distrust();
+    /** Marks a ledger with damaged entries as suspect; see {@link HostedLedger#markSuspect}. */
+    public void markSuspect(long ledgerId) {
+        ledger(ledgerId).markSuspect();
     }
 
     /** Fails the adds that wait for space, so that their buffers are released. Called before the loop stops. */
@@ -140,8 +140,8 @@ public final class LedgerRegistry {
      * Evicts the idle ledgers that were not used since the last sweep, and sets the size that triggers the next one.
      */
     void sweep() {
-        ledgers.values().removeIf(ledger -> !ledger.wasUsed(false) && ledger.idle());
-        sweepAt = Math.max(residentMax, ledgers.size() + Math.max(1, residentMax / 4));
+        ledgers.values().removeIf(ledger -> !ledger.getAndSetUsed(false) && ledger.idle());
+        sweepThreshold = Math.max(residentMax, ledgers.size() + Math.max(1, residentMax / 4));
     }
 
     void drop(HostedLedger ledger) {
@@ -154,7 +154,7 @@ public final class LedgerRegistry {
      * Returns the previous key array if it equals {@code key}, and otherwise {@code key}. Most ledgers have the same
      * key, and sharing one array saves CPU cache misses.
      */
-    byte[] shared(byte[] key) {
+    byte[] internKey(byte[] key) {
         if (!MessageDigest.isEqual(lastKey, key)) {
             lastKey = key;
         }

@@ -19,7 +19,7 @@ final class LongPolls {
     private static final long TIMEOUT_MAX_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     private final int max;
-    private final Map<Object, Set<Poll>> byAsker = new LinkedHashMap<>();
+    private final Map<Object, Set<Poll>> byRequester = new LinkedHashMap<>();
     private int parked;
 
     LongPolls(Loop loop, int max) {
@@ -34,40 +34,40 @@ final class LongPolls {
      */
     void park(
             HostedLedger ledger,
-            Set<Poll> ofLedger,
+            Set<Poll> ledgerPolls,
             long previousLac,
             long timeoutMillis,
-            Object asker,
-            PollAnswer answer) {
-        if (parked >= max || !answer.wanted()) {
+            Object requester,
+            PollCallback callback) {
+        if (parked >= max || !callback.wanted()) {
             // The connection may have closed while the ledger was being loaded.
-            answer.refused(Status.BUSY);
+            callback.refused(Status.BUSY);
             return;
         }
         parked++;
-        Poll poll = new Poll(ledger, ofLedger, previousLac, asker, answer);
-        ofLedger.add(poll);
-        byAsker.computeIfAbsent(asker, first -> new LinkedHashSet<>()).add(poll);
+        Poll poll = new Poll(ledger, ledgerPolls, previousLac, requester, callback);
+        ledgerPolls.add(poll);
+        byRequester.computeIfAbsent(requester, first -> new LinkedHashSet<>()).add(poll);
         long nanos = TimeUnit.MILLISECONDS.toNanos(Math.min(timeoutMillis, TIMEOUT_MAX_MILLIS));
-        poll.timer = loop.schedule(nanos, () -> poll.end(PollAnswer.NO_UPDATE));
+        poll.timer = loop.schedule(nanos, () -> poll.complete(PollCallback.NO_UPDATE));
     }
 
     /** Completes the polls of a ledger that are waiting for a LAC above {@code previousLac} or a lower value. */
-    static void wake(@Nullable Set<Poll> ofLedger, long previousLac, long updateMillis) {
-        if (ofLedger != null) {
-            for (Poll poll : List.copyOf(ofLedger)) {
+    static void wake(@Nullable Set<Poll> ledgerPolls, long previousLac, long updateMillis) {
+        if (ledgerPolls != null) {
+            for (Poll poll : List.copyOf(ledgerPolls)) {
                 if (poll.previousLac <= previousLac) {
-                    poll.end(updateMillis);
+                    poll.complete(updateMillis);
                 }
             }
         }
     }
 
     /** Cancels all polls of a closed connection. Their callbacks are notified, so that they can release resources. */
-    void abandon(Object asker) {
-        for (Poll poll : List.copyOf(byAsker.getOrDefault(asker, Set.of()))) {
-            if (poll.leave()) {
-                poll.answer.refused(Status.BUSY);
+    void abandon(Object requester) {
+        for (Poll poll : List.copyOf(byRequester.getOrDefault(requester, Set.of()))) {
+            if (poll.unregister()) {
+                poll.callback.refused(Status.BUSY);
                 poll.ledger.dropIfUnknown();
             }
         }
@@ -80,40 +80,41 @@ final class LongPolls {
     /** A parked long poll. */
     final class Poll {
         private final HostedLedger ledger;
-        private final Set<Poll> ofLedger;
+        private final Set<Poll> ledgerPolls;
         private final long previousLac;
-        private final Object asker;
-        private final PollAnswer answer;
+        private final Object requester;
+        private final PollCallback callback;
         private Loop.@Nullable Timer timer;
 
-        private Poll(HostedLedger ledger, Set<Poll> ofLedger, long previousLac, Object asker, PollAnswer answer) {
+        private Poll(
+                HostedLedger ledger, Set<Poll> ledgerPolls, long previousLac, Object requester, PollCallback callback) {
             this.ledger = ledger;
-            this.ofLedger = ofLedger;
+            this.ledgerPolls = ledgerPolls;
             this.previousLac = previousLac;
-            this.asker = asker;
-            this.answer = answer;
+            this.requester = requester;
+            this.callback = callback;
         }
 
-        /** Completes this poll after an update or a timeout; see {@link PollAnswer#due}. */
-        void end(long updateMillis) {
-            if (leave()) {
-                answer.due(ledger, updateMillis);
+        /** Completes this poll after an update or a timeout; see {@link PollCallback#due}. */
+        void complete(long updateMillis) {
+            if (unregister()) {
+                callback.completed(ledger, updateMillis);
                 ledger.dropIfUnknown();
             }
         }
 
         /** Unregisters this poll. Returns false if it had already ended. */
-        private boolean leave() {
-            if (!ofLedger.remove(this)) {
+        private boolean unregister() {
+            if (!ledgerPolls.remove(this)) {
                 return false;
             }
             parked--;
             if (timer != null) {
                 timer.cancel();
             }
-            Set<Poll> others = byAsker.get(asker);
+            Set<Poll> others = byRequester.get(requester);
             if (others != null && others.remove(this) && others.isEmpty()) {
-                byAsker.remove(asker);
+                byRequester.remove(requester);
             }
             return true;
         }

@@ -37,58 +37,61 @@ public final class Reads {
      * @param fencing whether the read is part of a fence request; a read of the last entry may then report that there
      *     is none, even if the ledger is suspect (R81)
      */
-    public void read(HostedLedger ledger, long entryId, boolean fencing, ReadAnswer<ByteBuf> answer) {
+    public void read(HostedLedger ledger, long entryId, boolean fencing, ReadCallback<ByteBuf> callback) {
         if (ledger.loaded()) {
             // Fast path: the same as whenLoaded, but without allocating lambdas.
-            readNow(ledger, entryId, fencing, answer);
+            readNow(ledger, entryId, fencing, callback);
             ledger.dropIfUnknown();
         } else {
-            ledger.whenLoaded(() -> readNow(ledger, entryId, fencing, answer), status -> answer.failed(ledger, status));
+            ledger.whenLoaded(
+                    () -> readNow(ledger, entryId, fencing, callback), status -> callback.failed(ledger, status));
         }
     }
 
-    private void readNow(HostedLedger ledger, long entryId, boolean fencing, ReadAnswer<ByteBuf> answer) {
+    private void readNow(HostedLedger ledger, long entryId, boolean fencing, ReadCallback<ByteBuf> callback) {
         if (ledger.absent()) {
-            answer.failed(ledger, Status.NO_SUCH_LEDGER);
+            callback.failed(ledger, Status.NO_SUCH_LEDGER);
             return;
         }
         boolean last = entryId == -1;
         long wanted = last ? ledger.lastEntry() : entryId;
         if (wanted < 0 || wanted > ledger.lastEntry()) {
-            answer.failed(ledger, last && fencing ? Status.NO_SUCH_ENTRY : noSuchEntry(ledger));
+            callback.failed(ledger, last && fencing ? Status.NO_SUCH_ENTRY : noSuchEntry(ledger));
             return;
         }
         ByteBuf cached = store.cached(ledger.id(), wanted, loop);
         if (cached != null) {
-            answer.found(ledger, cached);
+            callback.found(ledger, cached);
             return;
         }
-        ledger.began();
+        ledger.beginOperation();
         Futures.whenDone(store.read(ledger.id(), wanted, loop), loop, (outcome, failure) -> {
             if (outcome instanceof ReadOutcome.Found found) {
-                answer.found(ledger, found.body());
+                callback.found(ledger, found.body());
             } else if (outcome instanceof ReadOutcome.Missing && !last) {
-                answer.failed(ledger, noSuchEntry(ledger));
+                callback.failed(ledger, noSuchEntry(ledger));
             } else {
                 String reason = outcome instanceof ReadOutcome.Damaged damaged
                         ? damaged.reason()
-                        : failure == null ? "the last entry is missing from the index" : String.valueOf(failure.getMessage());
+                        : failure == null
+                                ? "the last entry is missing from the index"
+                                : String.valueOf(failure.getMessage());
                 LOG.warn("a stored entry cannot be read ({}) ledger={} entry={}", reason, ledger.id(), wanted);
-                answer.failed(ledger, unreadable(failure));
+                callback.failed(ledger, unreadable(failure));
             }
-            ledger.ended();
+            ledger.endOperation();
         });
     }
 
     /** Reads consecutive entries, starting at {@code first} (not negative); see {@link EntryStore#readBatch}. */
     public void readBatch(
-            HostedLedger ledger, long first, int countMax, long bytesMax, ReadAnswer<List<ByteBuf>> answer) {
+            HostedLedger ledger, long first, int countMax, long bytesMax, ReadCallback<List<ByteBuf>> callback) {
         readMany(
                 ledger,
                 first,
                 () -> store.readBatch(ledger.id(), first, countMax, bytesMax, loop),
                 List::isEmpty,
-                answer);
+                callback);
     }
 
     /**
@@ -101,67 +104,71 @@ public final class Reads {
             int stride,
             int countMax,
             long bytesMax,
-            ReadAnswer<StoredRecords> answer) {
+            ReadCallback<StoredRecords> callback) {
         readMany(
                 ledger,
                 first,
                 () -> store.readRecords(ledger.id(), first, stride, countMax, bytesMax, loop),
                 records -> records.count() == 0,
-                answer);
+                callback);
     }
 
     private <T> void readMany(
-            HostedLedger ledger, long first, Supplier<Promise<T>> reading, Predicate<T> isEmpty, ReadAnswer<T> answer) {
-        whenHere(ledger, answer, () -> {
+            HostedLedger ledger,
+            long first,
+            Supplier<Promise<T>> reading,
+            Predicate<T> isEmpty,
+            ReadCallback<T> callback) {
+        ifLedgerExists(ledger, callback, () -> {
             if (first > ledger.lastEntry()) {
-                answer.failed(ledger, noSuchEntry(ledger));
+                callback.failed(ledger, noSuchEntry(ledger));
                 return;
             }
-            ledger.began();
+            ledger.beginOperation();
             Futures.whenDone(reading.get(), loop, (found, failure) -> {
                 if (found == null) {
-                    answer.failed(ledger, unreadable(failure));
+                    callback.failed(ledger, unreadable(failure));
                 } else if (isEmpty.test(found)) {
-                    answer.failed(ledger, noSuchEntry(ledger));
+                    callback.failed(ledger, noSuchEntry(ledger));
                 } else {
-                    answer.found(ledger, found);
+                    callback.found(ledger, found);
                 }
-                ledger.ended();
+                ledger.endOperation();
             });
         });
     }
 
     /** Lists the ids of the stored entries from {@code first} to {@code last}, in ascending order. */
-    public void list(HostedLedger ledger, long first, long last, ReadAnswer<long[]> answer) {
-        whenHere(ledger, answer, () -> {
+    public void list(HostedLedger ledger, long first, long last, ReadCallback<long[]> callback) {
+        ifLedgerExists(ledger, callback, () -> {
             if (ledger.suspect()) {
                 // A list would imply that all other entries are absent, which is not certain (R81).
-                answer.failed(ledger, Status.UNKNOWN_STATE);
+                callback.failed(ledger, Status.UNKNOWN_STATE);
                 return;
             }
-            ledger.began();
+            ledger.beginOperation();
             Futures.whenDone(store.entries(ledger.id(), Math.max(0, first), last, loop), loop, (ids, failure) -> {
                 if (failure != null) {
-                    answer.failed(ledger, HostedLedger.status(failure));
+                    callback.failed(ledger, HostedLedger.status(failure));
                 } else {
-                    answer.found(ledger, ids == null ? new long[0] : ids);
+                    callback.found(ledger, ids == null ? new long[0] : ids);
                 }
-                ledger.ended();
+                ledger.endOperation();
             });
         });
     }
 
     /** Runs {@code action} once the ledger is loaded, or fails the read if the ledger does not exist. */
-    private void whenHere(HostedLedger ledger, ReadAnswer<?> answer, Runnable look) {
+    private void ifLedgerExists(HostedLedger ledger, ReadCallback<?> callback, Runnable action) {
         ledger.whenLoaded(
                 () -> {
                     if (ledger.absent()) {
-                        answer.failed(ledger, Status.NO_SUCH_LEDGER);
+                        callback.failed(ledger, Status.NO_SUCH_LEDGER);
                     } else {
-                        look.run();
+                        action.run();
                     }
                 },
-                status -> answer.failed(ledger, status));
+                status -> callback.failed(ledger, status));
     }
 
     private Status noSuchEntry(HostedLedger ledger) {

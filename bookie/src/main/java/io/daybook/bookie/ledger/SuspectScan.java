@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: belongs to one loop. Each ledger is marked on the loop that owns it.
  */
 public final class SuspectScan {
-    private static final int UNDER_WAY_MAX = 64;
+    private static final int PARALLELISM = 64;
 
     private final LedgerMetadataStore metadata;
     private final BookieId self;
@@ -51,7 +51,7 @@ public final class SuspectScan {
     private boolean listing;
     private long[] ids = {};
     private int next;
-    private int underWay;
+    private int inFlight;
     private int marked;
 
     private SuspectScan(
@@ -84,15 +84,15 @@ public final class SuspectScan {
                 ids = found;
                 next = 0;
                 marked = 0;
-                go();
+                startReads();
             }
         });
     }
 
-    private void go() {
-        while (underWay < UNDER_WAY_MAX && next < ids.length && !result.isDone()) {
+    private void startReads() {
+        while (inFlight < PARALLELISM && next < ids.length && !result.isDone()) {
             long id = ids[next++];
-            underWay++;
+            inFlight++;
             Futures.whenDone(metadata.read(new LedgerId(id), loop), loop, (record, failure) -> {
                 if (failure != null) {
                     fail(failure);
@@ -100,12 +100,12 @@ public final class SuspectScan {
                     // The ledger was deleted in the meantime, so it needs no mark.
                     done();
                 } else {
-                    boolean concerned = concerns(record.value());
-                    owners.of(id).execute(() -> mark(id, concerned, owners.of(id)));
+                    boolean involved = mayInvolveSelf(record.value());
+                    owners.of(id).execute(() -> mark(id, involved, owners.of(id)));
                 }
             });
         }
-        if (underWay == 0 && next == ids.length && !listing && !result.isDone()) {
+        if (inFlight == 0 && next == ids.length && !listing && !result.isDone()) {
             if (metadata.sessionId() == session) {
                 result.complete(marked);
             } else {
@@ -114,7 +114,7 @@ public final class SuspectScan {
         }
     }
 
-    private boolean concerns(LedgerMetadata ledger) {
+    private boolean mayInvolveSelf(LedgerMetadata ledger) {
         return ledger.state() == LedgerState.IN_RECOVERY
                 || ledger.fragments().stream()
                         .anyMatch(fragment -> fragment.bookies().contains(self));
@@ -124,17 +124,17 @@ public final class SuspectScan {
      * Returns whether any state of the ledger is stored. If even the key was lost, no mark is needed, because the next
      * add triggers a metadata lookup (R65a).
      */
-    private static boolean isHere(@Nullable StoredLedger known) {
+    private static boolean isStored(@Nullable StoredLedger known) {
         return known != null && (known.masterKey() != null || known.fenced() || known.lastEntry() >= 0);
     }
 
-    private void mark(long id, boolean concerned, Loop owner) {
+    private void mark(long id, boolean involved, Loop owner) {
         Futures.whenDone(store.load(id, owner), owner, (known, failure) -> {
             if (failure != null) {
                 loop.execute(() -> fail(failure));
                 return;
             }
-            if (!concerned && !isHere(known)) {
+            if (!involved && !isStored(known)) {
                 loop.execute(this::done);
                 return;
             }
@@ -154,12 +154,14 @@ public final class SuspectScan {
     }
 
     private void done() {
-        underWay--;
-        go();
+        inFlight--;
+        startReads();
     }
 
     private void fail(@Nullable Throwable failure) {
         result.completeExceptionally(
-                failure == null ? new IllegalStateException("listing the ledgers returned neither a result nor a failure") : failure);
+                failure == null
+                        ? new IllegalStateException("listing the ledgers returned neither a result nor a failure")
+                        : failure);
     }
 }

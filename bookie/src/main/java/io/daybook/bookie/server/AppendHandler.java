@@ -73,7 +73,7 @@ final class AppendHandler {
         }
 
         @Override
-        protected void answered(int from, int number, Status status) {
+        protected void onResult(int from, int number, Status status) {
             context.answer(new Response.Add(request.tag(), status, request.ledgerId(), request.entryId()));
         }
     }

@@ -224,7 +224,7 @@ public final class BookieProcess {
                 opened,
                 entropy,
                 host,
-                layout -> DirectoryLock.take(layout)::close,
+                layout -> DirectoryLock.acquire(layout)::close,
                 folder -> EntryIndex.rocks(folder, config.storage().indexCache(), openFiles.index()),
                 Buffers.POOL,
                 metrics);

@@ -90,7 +90,7 @@ final class DirectoryCheck {
     }
 
     private CompletionStage<Void> check(Path directory) {
-        CompletionStage<Void> made = directories.make(directory);
+        CompletionStage<Void> made = directories.createDirectories(directory);
         if (configured.allJournals().equals(List.of(directory))
                 || configured.allData().equals(List.of(directory))) {
             return made;

@@ -1,8 +1,8 @@
 package io.daybook.bookie.server;
 
-import io.daybook.bookie.ledger.FenceAnswer;
+import io.daybook.bookie.ledger.FenceCallback;
 import io.daybook.bookie.ledger.HostedLedger;
-import io.daybook.bookie.ledger.ReadAnswer;
+import io.daybook.bookie.ledger.ReadCallback;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import java.util.function.BiConsumer;
@@ -14,15 +14,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> what is looked for
  */
-final class FencingRead<T> implements FenceAnswer, ReadAnswer<T> {
+final class FencingRead<T> implements FenceCallback, ReadCallback<T> {
     private final RequestContext context;
-    private final BiConsumer<HostedLedger, ReadAnswer<T>> look;
+    private final BiConsumer<HostedLedger, ReadCallback<T>> look;
     private final Function<T, Response> response;
 
     private @Nullable Response answer; // null until the look has ended
     private @Nullable Status fence; // null until the fence is durable, or failed
 
-    FencingRead(RequestContext context, BiConsumer<HostedLedger, ReadAnswer<T>> look, Function<T, Response> response) {
+    FencingRead(
+            RequestContext context, BiConsumer<HostedLedger, ReadCallback<T>> look, Function<T, Response> response) {
         this.context = context;
         this.look = look;
         this.response = response;

@@ -68,7 +68,7 @@ final class GroupRequest {
         if (owner == home) {
             Part part = new Part(owner, first, count, entries, shared);
             owner.ledgers().add(ledgerId, part);
-            part.keep();
+            part.retainEntries();
             return;
         }
         Part part = new Part(owner, first, count, entries.retainedSlice(), null);
@@ -179,14 +179,14 @@ final class GroupRequest {
         }
 
         @Override
-        protected void waits() {
+        protected void onMetadataLookup() {
             if (count() < request.count()) {
                 copyEntries(dispatcher.allocator()); // else they would keep those of all ledgers in memory
             }
         }
 
         @Override
-        protected void answered(int from, int number, Status status) {
+        protected void onResult(int from, int number, Status status) {
             if (owner == session.home()) {
                 ended(first + from, number, status);
                 return;

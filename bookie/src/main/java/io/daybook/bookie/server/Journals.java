@@ -178,7 +178,7 @@ final class Journals implements DurableLog {
 
     /** A disk is nearly full, or no more. */
     void roomIsShort(boolean on) {
-        all.forEach(journal -> journal.roomIsShort(on));
+        all.forEach(journal -> journal.setLowOnSpace(on));
     }
 
     /** Directories of the journals that work. */

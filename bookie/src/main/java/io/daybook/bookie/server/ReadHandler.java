@@ -1,8 +1,8 @@
 package io.daybook.bookie.server;
 
 import io.daybook.bookie.ledger.HostedLedger;
-import io.daybook.bookie.ledger.PollAnswer;
-import io.daybook.bookie.ledger.ReadAnswer;
+import io.daybook.bookie.ledger.PollCallback;
+import io.daybook.bookie.ledger.ReadCallback;
 import io.daybook.ledger.protocol.AvailabilityOfEntries;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
@@ -58,7 +58,7 @@ final class ReadHandler {
     }
 
     /** Answers with the entry that was asked for. */
-    private record Plain(RequestContext context, Request.Read read) implements ReadAnswer<ByteBuf> {
+    private record Plain(RequestContext context, Request.Read read) implements ReadCallback<ByteBuf> {
         @Override
         public void found(HostedLedger ledger, ByteBuf body) {
             context.answer(new Response.Read(
@@ -78,14 +78,14 @@ final class ReadHandler {
     }
 
     /** Looks again when the wait is over. */
-    private record Poll(RequestContext context, Request.Read read) implements PollAnswer {
+    private record Poll(RequestContext context, Request.Read read) implements PollCallback {
         @Override
         public boolean wanted() {
             return !context.session().closed();
         }
 
         @Override
-        public void due(HostedLedger ledger, long updateMillis) {
+        public void completed(HostedLedger ledger, long updateMillis) {
             if (!read.piggyback()) {
                 ledger.read(read.entryId(), false, new Plain(context, read));
             } else if (ledger.maxLac() > read.previousLac()
@@ -110,7 +110,7 @@ final class ReadHandler {
 
     /** Brings the next entry along, if it is here: in a striped ledger it may be elsewhere. */
     private record Piggyback(RequestContext context, Request.Read read, long updateMillis)
-            implements ReadAnswer<ByteBuf> {
+            implements ReadCallback<ByteBuf> {
         @Override
         public void found(HostedLedger ledger, ByteBuf body) {
             context.answer(new Response.Read(
@@ -120,7 +120,7 @@ final class ReadHandler {
                     read.previousLac() + 1,
                     body,
                     ledger.maxLac(),
-                    updateMillis == PollAnswer.NO_UPDATE ? Response.Read.ABSENT : updateMillis));
+                    updateMillis == PollCallback.NO_UPDATE ? Response.Read.ABSENT : updateMillis));
         }
 
         @Override
@@ -150,14 +150,14 @@ final class ReadHandler {
     }
 
     /** Looks for the entries of a batch; −1 as first entry means the last entry, and then all from 0 on. */
-    private void look(HostedLedger ledger, Request.BatchRead batch, ReadAnswer<List<ByteBuf>> answer) {
+    private void look(HostedLedger ledger, Request.BatchRead batch, ReadCallback<List<ByteBuf>> answer) {
         int count = batch.countMax() <= 0 ? Integer.MAX_VALUE : batch.countMax();
         BatchSize size = new BatchSize(Math.min(answerBytesMax, batch.bytesMax()));
         if (batch.firstEntry() >= 0) {
             ledger.readBatch(batch.firstEntry(), count, size.left(), new Trimmed(size, List.of(), answer));
             return;
         }
-        ledger.read(batch.firstEntry(), false, new ReadAnswer<>() {
+        ledger.read(batch.firstEntry(), false, new ReadCallback<>() {
             @Override
             public void found(HostedLedger there, ByteBuf last) {
                 if (count == 1 || !size.fits(last) || size.left() <= 0) {
@@ -195,8 +195,9 @@ final class ReadHandler {
     }
 
     /** Answers with what {@code response} makes of what was found, or with nothing but a status. */
-    private static <T> ReadAnswer<T> answering(RequestContext context, BiFunction<HostedLedger, T, Response> response) {
-        return new ReadAnswer<>() {
+    private static <T> ReadCallback<T> answering(
+            RequestContext context, BiFunction<HostedLedger, T, Response> response) {
+        return new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, T found) {
                 context.answer(response.apply(ledger, found));
@@ -210,8 +211,8 @@ final class ReadHandler {
     }
 
     /** Drops what does not fit into the answer; the first entry always does. */
-    private record Trimmed(BatchSize size, List<ByteBuf> before, ReadAnswer<List<ByteBuf>> answer)
-            implements ReadAnswer<List<ByteBuf>> {
+    private record Trimmed(BatchSize size, List<ByteBuf> before, ReadCallback<List<ByteBuf>> answer)
+            implements ReadCallback<List<ByteBuf>> {
         @Override
         public void found(HostedLedger ledger, List<ByteBuf> entries) {
             List<ByteBuf> kept = new ArrayList<>(before);
@@ -264,7 +265,7 @@ final class ReadHandler {
     // ---- last confirmed
 
     void readLac(RequestContext context, Request.ReadLac read) {
-        context.ledgers().ledger(read.ledgerId()).read(-1, false, new ReadAnswer<>() {
+        context.ledgers().ledger(read.ledgerId()).read(-1, false, new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, ByteBuf body) {
                 context.answer(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), packet(ledger), body));
@@ -291,7 +292,7 @@ final class ReadHandler {
 
     void list(RequestContext context, Request.ListEntries list) {
         HostedLedger asked = context.ledgers().ledger(list.ledgerId());
-        asked.list(list.firstEntry(), list.lastEntry(), new ReadAnswer<>() {
+        asked.list(list.firstEntry(), list.lastEntry(), new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, long[] ids) {
                 byte[] runs = encoded(ids, !list.whole()); // auditors of BookKeeper understand single runs best

@@ -15,7 +15,7 @@ import io.daybook.base.seam.TransportException;
 import io.daybook.bookie.gc.LocalLedgers;
 import io.daybook.bookie.ledger.LedgerRegistry;
 import io.daybook.bookie.ledger.LedgerServices;
-import io.daybook.bookie.ledger.StatusAnswer;
+import io.daybook.bookie.ledger.StatusCallback;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
@@ -175,13 +175,13 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     }
 
     @Override
-    public void present(long ledgerId, StatusAnswer answer) {
+    public void present(long ledgerId, StatusCallback answer) {
         ServerLoop owner = ownerOf(ledgerId);
         owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).present(answer));
     }
 
     @Override
-    public void markDeleted(long ledgerId, StatusAnswer answer) {
+    public void markDeleted(long ledgerId, StatusCallback answer) {
         ServerLoop owner = ownerOf(ledgerId);
         owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).markDeleted(answer));
     }
@@ -189,24 +189,24 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     @Override
     public void markLeaving(long ledgerId) {
         ServerLoop owner = ownerOf(ledgerId);
-        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).markLeaving());
+        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).markSurplus());
     }
 
     @Override
-    public void dropLeaving(long ledgerId, StatusAnswer answer) {
+    public void dropLeaving(long ledgerId, StatusCallback answer) {
         ServerLoop owner = ownerOf(ledgerId);
-        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).dropLeaving(answer));
+        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).dropSurplus(answer));
     }
 
     /** Tells a ledger that it has lost nothing after all; called on its loop. */
     void trust(long ledgerId) {
-        ownerOf(ledgerId).ledgers().trust(ledgerId);
+        ownerOf(ledgerId).ledgers().clearSuspect(ledgerId);
     }
 
     /** Tells a ledger, on its loop, that entries of it are damaged on disk. */
     void distrust(long ledgerId) {
         ServerLoop owner = ownerOf(ledgerId);
-        owner.loop().execute(() -> owner.ledgers().distrust(ledgerId));
+        owner.loop().execute(() -> owner.ledgers().markSuspect(ledgerId));
     }
 
     ByteBufAllocator allocator() {

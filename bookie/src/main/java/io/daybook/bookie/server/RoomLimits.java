@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  *
  * @param entryDirectories asked for those that flushes write to
  */
-record RoomLimits(DataSize writeCache, Supplier<List<Path>> entryDirectories) implements DiskWatch.LimitsOf {
+record RoomLimits(DataSize writeCache, Supplier<List<Path>> entryDirectories) implements DiskWatch.LimitsProvider {
     static final Duration EVERY = Duration.ofSeconds(1);
     private static final long MEBIBYTE = DataSize.mebibytes(1).bytes();
     private static final long LEAST = 512 * MEBIBYTE;

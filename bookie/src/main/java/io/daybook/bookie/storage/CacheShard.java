@@ -33,8 +33,8 @@ final class CacheShard {
 
     private WriteCache active;
     private @Nullable WriteCache flushing;
-    private boolean flushAsked;
-    private boolean flushPressed;
+    private boolean flushRequested;
+    private boolean flushSpedUp;
     private boolean closed;
     // The number of write caches that have been flushed and dropped.
     private long epoch;
@@ -70,48 +70,47 @@ final class CacheShard {
         boolean first = active.isEmpty();
         if (!active.put(ledgerId, entryId, body)) {
             metrics.refused.increment();
-            flusher.flushNow();
-            askForFlush();
+            flusher.disablePacing();
+            requestFlush();
             return false;
         }
-        reads.cache().rewritten(ledgerId, entryId);
-        written(first);
+        reads.cache().invalidateEntry(ledgerId, entryId);
+        afterWrite(first);
         return true;
     }
 
-    void note(LedgerNote news) {
+    void note(LedgerNote update) {
         boolean first = active.isEmpty();
-        active.note(news);
-        if (news.forgotten()) {
-            reads.cache().forget(news.ledgerId());
+        active.note(update);
+        if (update.forgotten()) {
+            reads.cache().invalidateLedger(update.ledgerId());
         }
-        written(first);
+        afterWrite(first);
     }
 
     /** Removes a ledger's entries from the read cache. */
     void evict(long ledgerId) {
-        reads.cache().forget(ledgerId);
+        reads.cache().invalidateLedger(ledgerId);
     }
 
-    private void written(boolean first) {
-        metrics.writeBytes.set(pool.taken());
+    private void afterWrite(boolean first) {
+        metrics.writeBytes.set(pool.usedBytes());
         if (first) {
-            flusher.somethingToFlush();
+            flusher.scheduleFlush();
         }
         if (active.bytes() >= pool.bytesMax() / 2) {
-            askForFlush();
-        } else if (!flushPressed
-                && active.bytes() >= pool.bytesMax() / 8) {
-                    // The active cache has reached a quarter of the size that triggers a flush.
-            flushPressed = true;
+            requestFlush();
+        } else if (!flushSpedUp && active.bytes() >= pool.bytesMax() / 8) {
+            // The active cache has reached a quarter of the size that triggers a flush.
+            flushSpedUp = true;
             flusher.speedUp();
         }
     }
 
-    private void askForFlush() {
-        if (!flushAsked) {
-            flushAsked = true;
-            flusher.halfFull();
+    private void requestFlush() {
+        if (!flushRequested) {
+            flushRequested = true;
+            flusher.onHalfFull();
         }
     }
 
@@ -120,8 +119,8 @@ final class CacheShard {
      */
     @Nullable
     WriteCache rotate() {
-        flushAsked = false;
-        flushPressed = false;
+        flushRequested = false;
+        flushSpedUp = false;
         if (active.isEmpty()) {
             return null;
         }
@@ -137,7 +136,7 @@ final class CacheShard {
             flushing.recycle();
             flushing = null;
             epoch++;
-            metrics.writeBytes.set(pool.taken());
+            metrics.writeBytes.set(pool.usedBytes());
         }
     }
 
@@ -154,33 +153,34 @@ final class CacheShard {
     }
 
     /** Returns the outcome for an entry that was not found: missing, or damaged if files may have been lost (R27). */
-    ReadOutcome absence() {
+    ReadOutcome notFoundOutcome() {
         return suspect.getAsBoolean()
-                ? new ReadOutcome.Damaged("entry-log files of this bookie are lost or damaged, and may have held the entry")
+                ? new ReadOutcome.Damaged(
+                        "entry-log files of this bookie are lost or damaged, and may have held the entry")
                 : ReadOutcome.MISSING;
     }
 
     @Nullable
     ByteBuf cached(long ledgerId, long entryId) {
         ByteBuf body = active.copy(ledgerId, entryId, buffers);
-        if (body == null && !forgets(active, ledgerId) && flushing != null) {
+        if (body == null && !recordsDeletion(active, ledgerId) && flushing != null) {
             body = flushing.copy(ledgerId, entryId, buffers);
         }
         if (body != null) {
-            metrics.foundWritten.increment();
+            metrics.writeCacheHits.increment();
             return body;
         }
-        return forgotten(ledgerId) ? null : reads.cached(ledgerId, entryId);
+        return hasDeletion(ledgerId) ? null : reads.cached(ledgerId, entryId);
     }
 
     /** Passes an entry to {@code read} if it is in a write cache, and returns whether it was. */
-    boolean giveWritten(long ledgerId, long entryId, RecordRead read) {
-        boolean given = active.give(ledgerId, entryId, read)
-                || (!forgets(active, ledgerId) && flushing != null && flushing.give(ledgerId, entryId, read));
-        if (given) {
-            metrics.foundWritten.increment();
+    boolean readFromWriteCache(long ledgerId, long entryId, RecordRead read) {
+        boolean found = active.copyTo(ledgerId, entryId, read)
+                || (!recordsDeletion(active, ledgerId) && flushing != null && flushing.copyTo(ledgerId, entryId, read));
+        if (found) {
+            metrics.writeCacheHits.increment();
         }
-        return given;
+        return found;
     }
 
     /**
@@ -188,8 +188,8 @@ final class CacheShard {
      * returns. If a write cache also has an entry of the block, the write cache's copy takes precedence.
      */
     @Nullable
-    FetchedBlock block(long ledgerId, long entryId, boolean ahead) {
-        return forgotten(ledgerId) ? null : reads.block(ledgerId, entryId, ahead);
+    FetchedBlock block(long ledgerId, long entryId, boolean readAheadEnabled) {
+        return hasDeletion(ledgerId) ? null : reads.block(ledgerId, entryId, readAheadEnabled);
     }
 
     /** Reads records from disk, from {@code entryId}, which is in no cache, up to at most {@code lastWanted}. */
@@ -198,12 +198,12 @@ final class CacheShard {
             long entryId,
             long lastWanted,
             long bytesWanted,
-            boolean ahead,
+            boolean readAheadEnabled,
             DiskReads.BlockReceiver receiver) {
-        if (entryId < 0 || forgotten(ledgerId)) {
+        if (entryId < 0 || hasDeletion(ledgerId)) {
             receiver.accept(null, false, ReadOutcome.MISSING, null);
         } else {
-            reads.fetchRecords(ledgerId, entryId, lastWanted, bytesWanted, ahead, receiver);
+            reads.fetchRecords(ledgerId, entryId, lastWanted, bytesWanted, readAheadEnabled, receiver);
         }
     }
 
@@ -212,7 +212,7 @@ final class CacheShard {
         ByteBuf body = cached(ledgerId, entryId);
         if (body != null) {
             result.complete(new ReadOutcome.Found(body));
-        } else if (entryId < 0 || forgotten(ledgerId)) {
+        } else if (entryId < 0 || hasDeletion(ledgerId)) {
             result.complete(ReadOutcome.MISSING);
         } else {
             reads.read(ledgerId, entryId, result);
@@ -223,7 +223,7 @@ final class CacheShard {
      * Returns the id just before the next entry, at or after {@code entryId}, that is in a write cache. Up to that id,
      * the copies on disk are current.
      */
-    long lastUnwritten(long ledgerId, long entryId) {
+    long lastBeforeCached(long ledgerId, long entryId) {
         long last = gapEnd(active, ledgerId, entryId);
         return flushing == null ? last : Math.min(last, gapEnd(flushing, ledgerId, entryId));
     }
@@ -244,28 +244,29 @@ final class CacheShard {
     }
 
     /** Returns whether a write cache has entries or state of a ledger. */
-    boolean mentions(long ledgerId) {
+    boolean hasLedger(long ledgerId) {
         return active.find(ledgerId) != null || (flushing != null && flushing.find(ledgerId) != null);
     }
 
     /** Returns whether the active cache is so full that background work should not add to it. */
-    boolean crowded() {
+    boolean isUnderPressure() {
         return active.bytes() >= pool.bytesMax() / 4;
     }
 
     /** Returns whether a write cache records a deletion of the ledger. */
-    boolean forgotten(long ledgerId) {
-        return forgets(active, ledgerId) || (flushing != null && forgets(flushing, ledgerId));
+    boolean hasDeletion(long ledgerId) {
+        return recordsDeletion(active, ledgerId) || (flushing != null && recordsDeletion(flushing, ledgerId));
     }
 
     /** Returns the ids of all ledgers for which {@link #hasDeletion} is true. */
-    long[] forgottenLedgers() {
+    long[] deletedLedgers() {
         return Arrays.stream(flushing == null ? new WriteCache[] {active} : new WriteCache[] {flushing, active})
-                .flatMapToLong(cache -> Arrays.stream(cache.ledgerIds()).filter(ledgerId -> forgets(cache, ledgerId)))
+                .flatMapToLong(
+                        cache -> Arrays.stream(cache.ledgerIds()).filter(ledgerId -> recordsDeletion(cache, ledgerId)))
                 .toArray();
     }
 
-    private static boolean forgets(WriteCache cache, long ledgerId) {
+    private static boolean recordsDeletion(WriteCache cache, long ledgerId) {
         WriteCache.CachedLedger ledger = cache.find(ledgerId);
         return ledger != null && ledger.forgotten();
     }
@@ -277,13 +278,13 @@ final class CacheShard {
      * none.
      */
     void load(long ledgerId, Promise<@Nullable StoredLedger> result) {
-        if (forgotten(ledgerId)) {
+        if (hasDeletion(ledgerId)) {
             result.complete(state(ledgerId, null));
             return;
         }
-        long asked = epoch;
+        long startEpoch = epoch;
         Futures.whenDone(readers.apply(ledgerId).ledger(ledgerId, loop), loop, (stored, failure) -> {
-            if (asked != epoch) {
+            if (startEpoch != epoch) {
                 // A write cache was dropped during the lookup, and the index may have been read before it had that
                 // state.
                 load(ledgerId, result);
@@ -296,15 +297,15 @@ final class CacheShard {
     }
 
     private @Nullable StoredLedger state(long ledgerId, @Nullable LedgerNote stored) {
-        LedgerNote all = stored == null ? LedgerNote.nothing(ledgerId) : stored;
+        LedgerNote all = stored == null ? LedgerNote.empty(ledgerId) : stored;
         for (WriteCache cache : Arrays.asList(flushing, active)) {
             WriteCache.CachedLedger ledger = cache == null ? null : cache.find(ledgerId);
-            all = ledger == null ? all : all.then(ledger.note());
+            all = ledger == null ? all : all.merge(ledger.note());
         }
         all = all.withoutForgotten();
         if (suspect.getAsBoolean()) {
             // Files may have been lost, so every ledger is suspect (R81).
-            all = all.then(LedgerNote.suspect(ledgerId));
+            all = all.merge(LedgerNote.suspect(ledgerId));
         }
         return all.isEmpty() ? null : all.state();
     }
@@ -314,9 +315,9 @@ final class CacheShard {
      * ledger is unknown.
      */
     void entries(long ledgerId, long first, long last, Promise<long @Nullable []> result) {
-        long asked = epoch;
+        long startEpoch = epoch;
         Futures.whenDone(readers.apply(ledgerId).entries(ledgerId, first, last, loop), loop, (stored, failure) -> {
-            if (asked != epoch) {
+            if (startEpoch != epoch) {
                 entries(ledgerId, first, last, result);
                 return;
             }
@@ -324,7 +325,7 @@ final class CacheShard {
                 result.completeExceptionally(failure);
                 return;
             }
-            long[] all = union(ledgerId, first, last, stored == null || forgotten(ledgerId) ? new long[0] : stored);
+            long[] all = union(ledgerId, first, last, stored == null || hasDeletion(ledgerId) ? new long[0] : stored);
             if (all.length > 0) {
                 result.complete(all);
                 return;
@@ -352,7 +353,7 @@ final class CacheShard {
                     count = 0;
                 }
                 all = Arrays.copyOf(all, count + ledger.size());
-                EntryTable.Walk walk = ledger.new Walk();
+                EntryTable.Cursor walk = ledger.new Cursor();
                 while (walk.next()) {
                     if (walk.id() >= first && walk.id() <= last) {
                         ascending &= count == 0 || walk.id() > all[count - 1];
@@ -378,7 +379,7 @@ final class CacheShard {
 
     /** Returns the memory used by the caches in bytes, which the configuration limits. */
     long bytes() {
-        return pool.taken() + reads.cache().bytes();
+        return pool.usedBytes() + reads.cache().bytes();
     }
 
     void close() {

@@ -39,33 +39,33 @@ final class ChunkPool {
     }
 
     /** Returns the number of bytes in use, including heap memory. */
-    long taken() {
+    long usedBytes() {
         return (long) inUse * chunkBytes + heapBytes;
     }
 
     /** Returns whether the budget is exhausted. */
     boolean full() {
-        return taken() >= bytesMax;
+        return usedBytes() >= bytesMax;
     }
 
     /**
      * Returns whether the budget allows chunks for {@code bytes} more bytes. Any size fits while no chunk is in use.
      */
-    boolean hasRoom(int bytes) {
+    boolean hasSpace(int bytes) {
         long chunks = (bytes + chunkBytes - 1L) / chunkBytes;
-        return inUse == 0 || taken() + chunks * chunkBytes <= bytesMax;
+        return inUse == 0 || usedBytes() + chunks * chunkBytes <= bytesMax;
     }
 
     /**
      * Returns a chunk, after the caller has checked {@link #hasSpace}. It must be passed to {@link #recycle}, not
      * released.
      */
-    ByteBuf take() {
+    ByteBuf acquire() {
         inUse++;
         return free.isEmpty() ? Unpooled.wrappedBuffer(ByteBuffer.allocateDirect(chunkBytes)) : free.pop();
     }
 
-    void give(ByteBuf chunk) {
+    void recycle(ByteBuf chunk) {
         inUse--;
         if ((free.size() + 1L) * chunkBytes <= bytesMax) {
             free.push(chunk);
@@ -73,11 +73,11 @@ final class ChunkPool {
     }
 
     /** Charges heap memory to the budget, even if that exceeds the budget. */
-    void takeHeap(long bytes) {
+    void chargeHeap(long bytes) {
         heapBytes += bytes;
     }
 
-    void giveHeap(long bytes) {
+    void releaseHeap(long bytes) {
         heapBytes -= bytes;
     }
 }

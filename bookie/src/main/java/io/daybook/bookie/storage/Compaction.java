@@ -51,16 +51,16 @@ final class Compaction {
     /**
      * A file is compacted if at most this percentage of it is live. Copying then costs a quarter of the space freed.
      */
-    private static final int LIVE_MAX = 20;
+    private static final int LIVE_PERCENT_MAX = 20;
 
     // The threshold that applies when disk space is low.
-    private static final int LIVE_MAX_HURRIED = 80;
+    private static final int LIVE_PERCENT_MAX_URGENT = 80;
     // After this many ledgers, compaction yields to other tasks of the loop.
-    private static final int LEDGERS_AT_ONCE = 1000;
+    private static final int LEDGERS_PER_TASK = 1000;
     // The maximum number of compacted files whose tables of contents are held in memory.
-    private static final int EMPTIED_MAX = 16;
+    private static final int COMPACTED_FILES_MAX = 16;
     // Caps the pause between files, because the measured work time may include waiting for a flush.
-    private static final long REST_MAX_NANOS = 250_000_000;
+    private static final long PAUSE_MAX_NANOS = 250_000_000;
 
     private final Loop loop;
     private final EntryLog entryLog;
@@ -73,14 +73,14 @@ final class Compaction {
     private final StorageMetrics metrics;
     private final SmallFiles smallFiles = new SmallFiles();
     // Files for which a warning has already been logged.
-    private final TreeSet<Long> unreadable = new TreeSet<>();
+    private final TreeSet<Long> warned = new TreeSet<>();
 
     // The notes of files that were deleted on a full disk, but are still in the manifest.
     private final Map<Long, FileContents> deleted = new TreeMap<>();
 
     private @Nullable Round running;
     // Whether the previous round failed because the disk was full.
-    private boolean full;
+    private boolean diskFull;
     private boolean closed;
 
     Compaction(
@@ -109,23 +109,23 @@ final class Compaction {
      * @param urgent whether disk space is low; compaction then includes files with more live data, and does not yield
      *     to other work
      */
-    Promise<Long> run(boolean hurried) {
+    Promise<Long> run(boolean urgent) {
         Round round = running;
         if (round == null) {
-            Round started = new Round(hurried);
+            Round started = new Round(urgent);
             running = started;
             Futures.whenDone(started.freed, loop, (freed, failure) -> {
                 running = null;
-                full = failure != null
-                        && (flusher.waitsForRoom()
+                diskFull = failure != null
+                        && (flusher.isBlockedByFullDisk()
                                 || failure instanceof DiskFullException
                                 || failure.getCause() instanceof DiskFullException);
             });
             started.guarded(started::start);
             return started.freed;
         }
-        if (hurried && !round.hurried) {
-            round.hurried = true;
+        if (urgent && !round.urgent) {
+            round.urgent = true;
             // The round may be waiting for a flush.
             flusher.request();
         }
@@ -153,8 +153,8 @@ final class Compaction {
     }
 
     /** A file that is being compacted, with its runs grouped by ledger. */
-    private record Emptying(FileContents contents, List<LedgerNote> notes, Map<Long, List<EntryRun>> runs) {
-        static Emptying of(FileContents contents) {
+    private record SourceFile(FileContents contents, List<LedgerNote> notes, Map<Long, List<EntryRun>> runs) {
+        static SourceFile of(FileContents contents) {
             Map<Long, List<EntryRun>> runs = new TreeMap<>();
             contents.runs()
                     .forEach(run -> runs.computeIfAbsent(run.ledgerId(), id -> new ArrayList<>())
@@ -162,8 +162,8 @@ final class Compaction {
             Map<Long, LedgerNote> notes = new TreeMap<>();
             contents.notes().forEach(note -> notes.put(note.ledgerId(), note));
             // If a flush split a ledger across files, its note is only in the first one.
-            runs.keySet().forEach(ledger -> notes.putIfAbsent(ledger, LedgerNote.nothing(ledger)));
-            return new Emptying(contents, List.copyOf(notes.values()), runs);
+            runs.keySet().forEach(ledger -> notes.putIfAbsent(ledger, LedgerNote.empty(ledger)));
+            return new SourceFile(contents, List.copyOf(notes.values()), runs);
         }
 
         long file() {
@@ -176,22 +176,22 @@ final class Compaction {
         private final Promise<Long> freed = loop.promise();
         private final ArrayDeque<ListedFile> files = new ArrayDeque<>();
         // Files whose live entries have been copied, but perhaps not yet flushed.
-        private final List<FileContents> emptied = new ArrayList<>();
+        private final List<FileContents> compacted = new ArrayList<>();
 
-        private boolean hurried;
+        private boolean urgent;
         // Whether anything was copied since the last flush.
         private boolean copied;
         private long bytes;
         // When work on the current file started.
-        private long restedNanos = loop.clock().nanos();
+        private long fileStartNanos = loop.clock().nanos();
 
-        Round(boolean hurried) {
-            this.hurried = hurried;
+        Round(boolean urgent) {
+            this.urgent = urgent;
         }
 
         void start() {
-            if (full) {
-                makeRoom();
+            if (diskFull) {
+                freeSpaceOnFullDisk();
                 return;
             }
             List<FileContents> lost = index.uses().stream()
@@ -202,16 +202,16 @@ final class Compaction {
                 index.retire(lost);
             }
             then(dropRetired(entryLog, index), dropped -> {
-                files.addAll(worthIt());
+                files.addAll(candidates());
                 next();
             });
         }
 
         /** Frees space on a full disk by deleting dead files before the index and manifest are updated. */
-        private void makeRoom() {
+        private void freeSpaceOnFullDisk() {
             then(findUnflushedDeletions(), ledgers -> {
                 files.addAll(dead(ledgers));
-                deleteFirst(ledgers);
+                deleteDeadFiles(ledgers);
             });
         }
 
@@ -222,23 +222,23 @@ final class Compaction {
             for (CacheShard shard : shards) {
                 done = done.thenCompose(before -> {
                             Promise<long[]> ids = loop.promise();
-                            shard.loop().execute(() -> ids.complete(shard.forgottenLedgers()));
+                            shard.loop().execute(() -> ids.complete(shard.deletedLedgers()));
                             return ids;
                         })
                         .thenAccept(ids -> Arrays.stream(ids).forEach(all::add));
             }
-            return done.thenApply(asked -> all);
+            return done.thenApply(collected -> all);
         }
 
         /**
          * Returns the files whose entries all belong to deleted ledgers, including those in {@code unflushedDeletions}.
          */
-        private List<ListedFile> dead(Set<Long> forgotten) {
-            Map<Long, Long> going = new TreeMap<>();
-            forgotten.forEach(ledgerId -> index.addUses(ledgerId, going));
+        private List<ListedFile> dead(Set<Long> unflushedDeletions) {
+            Map<Long, Long> deletedBytes = new TreeMap<>();
+            unflushedDeletions.forEach(ledgerId -> index.addUses(ledgerId, deletedBytes));
             Set<Long> dead = new TreeSet<>();
             for (FileUse use : index.uses()) {
-                if (use.state() == FileUse.State.COMPLETE && use.live() <= going.getOrDefault(use.file(), 0L)) {
+                if (use.state() == FileUse.State.COMPLETE && use.live() <= deletedBytes.getOrDefault(use.file(), 0L)) {
                     dead.add(use.file());
                 }
             }
@@ -250,7 +250,7 @@ final class Compaction {
                     .toList();
         }
 
-        private void deleteFirst(Set<Long> forgotten) {
+        private void deleteDeadFiles(Set<Long> unflushedDeletions) {
             ListedFile file = files.poll();
             if (file == null) {
                 flusher.request();
@@ -260,10 +260,11 @@ final class Compaction {
             }
             // Continue in a new task: disk operations complete synchronously, and thousands of files would overflow the
             // stack.
-            Runnable next = () -> loop.execute(() -> guarded(() -> deleteFirst(forgotten)));
+            Runnable next = () -> loop.execute(() -> guarded(() -> deleteDeadFiles(unflushedDeletions)));
             then(contents(file), contents -> {
-                if (contents.complete() && contents.notes().stream().allMatch(note -> isGone(note, file, forgotten))) {
-                    then(deleteUnnoted(contents), tried -> next.run());
+                if (contents.complete()
+                        && contents.notes().stream().allMatch(note -> isObsolete(note, file, unflushedDeletions))) {
+                    then(deleteWithoutManifest(contents), tried -> next.run());
                 } else {
                     next.run();
                 }
@@ -274,15 +275,17 @@ final class Compaction {
          * Deletes a file without updating the manifest. A failure is only logged, so that it does not block other
          * files.
          */
-        private CompletionStage<Void> deleteUnnoted(FileContents contents) {
+        private CompletionStage<Void> deleteWithoutManifest(FileContents contents) {
             long file = contents.file();
             return entryLog.deleteListed(file).handle((gone, failure) -> {
                 if (failure != null) {
-                    noteKept(file, String.valueOf(Futures.cause(failure).getMessage()));
+                    warnSkipped(file, String.valueOf(Futures.cause(failure).getMessage()));
                 } else {
-                    log.info("deleted entry-log file {} because a disk is full; it contained only deleted ledgers", file);
+                    log.info(
+                            "deleted entry-log file {} because a disk is full; it contained only deleted ledgers",
+                            file);
                     deleted.put(file, new FileContents(file, true, contents.notes(), List.of()));
-                    readers.forEach(reader -> reader.forget(file));
+                    readers.forEach(reader -> reader.closeDeletedFile(file));
                 }
                 return null;
             });
@@ -300,9 +303,9 @@ final class Compaction {
          * Returns whether a note is obsolete: its ledger is deleted, and the note is not needed as a tombstone for data
          * in older files.
          */
-        private boolean isGone(LedgerNote note, ListedFile file, Set<Long> forgotten) {
+        private boolean isObsolete(LedgerNote note, ListedFile file, Set<Long> unflushedDeletions) {
             long ledgerId = note.ledgerId();
-            return (forgotten.contains(ledgerId) || index.ledger(ledgerId) == null)
+            return (unflushedDeletions.contains(ledgerId) || index.ledger(ledgerId) == null)
                     && !(note.forgotten() && isListed(index.filesOf(ledgerId), file.number() - 1));
         }
 
@@ -310,12 +313,12 @@ final class Compaction {
          * Selects the files to compact, with the least live data first. The remaining files are offered to
          * {@link SmallFiles}.
          */
-        private List<ListedFile> worthIt() {
+        private List<ListedFile> candidates() {
             Map<Long, ListedFile> listed = new TreeMap<>();
             entryLog.files().forEach(file -> listed.put(file.number(), file));
-            List<FileUse> worthIt = new ArrayList<>();
+            List<FileUse> candidates = new ArrayList<>();
             List<ListedFile> alive = new ArrayList<>();
-            boolean copies = !flusher.waitsForRoom();
+            boolean canCopy = !flusher.isBlockedByFullDisk();
             for (FileUse use : index.uses()) {
                 ListedFile file = listed.get(use.file());
                 if (file == null
@@ -324,16 +327,16 @@ final class Compaction {
                         || (deleted.containsKey(use.file()) && use.live() > 0)) {
                     continue;
                 }
-                long liveMax = copies ? file.size() / 100 * (hurried ? LIVE_MAX_HURRIED : LIVE_MAX) : 0;
+                long liveMax = canCopy ? file.size() / 100 * (urgent ? LIVE_PERCENT_MAX_URGENT : LIVE_PERCENT_MAX) : 0;
                 if (use.live() < use.bytes() && use.live() <= liveMax) {
-                    worthIt.add(use);
-                } else if (copies) {
+                    candidates.add(use);
+                } else if (canCopy) {
                     alive.add(file);
                 }
             }
-            worthIt.sort(Comparator.comparingLong(FileUse::live));
+            candidates.sort(Comparator.comparingLong(FileUse::live));
             smallFiles.begin(alive);
-            return worthIt.stream()
+            return candidates.stream()
                     .map(use -> Objects.requireNonNull(listed.get(use.file())))
                     .toList();
         }
@@ -344,54 +347,54 @@ final class Compaction {
          * wait for the flush.
          */
         private void next() {
-            if (flusher.isRunning() && !hurried) {
-                long worked = loop.clock().nanos() - restedNanos;
-                loop.schedule(Math.min(worked, REST_MAX_NANOS), () -> guarded(this::nextFile));
+            if (flusher.isRunning() && !urgent) {
+                long worked = loop.clock().nanos() - fileStartNanos;
+                loop.schedule(Math.min(worked, PAUSE_MAX_NANOS), () -> guarded(this::nextFile));
             } else {
                 nextFile();
             }
         }
 
         private void nextFile() {
-            restedNanos = loop.clock().nanos();
+            fileStartNanos = loop.clock().nanos();
             ListedFile file = files.isEmpty() ? smallFiles.next(entryLog.files()) : files.poll();
-            if (file == null || emptied.size() >= EMPTIED_MAX) {
+            if (file == null || compacted.size() >= COMPACTED_FILES_MAX) {
                 if (file != null) {
                     files.push(file);
                 }
-                finishEmptied();
+                finishCompacted();
                 return;
             }
             if (entryLog.isOnFailedDisk(file.number())) {
-                leave(file.number(), "its disk has failed");
+                skip(file.number(), "its disk has failed");
                 return;
             }
             FileContents known = deleted.get(file.number());
             then(known != null ? loop.completed(known) : contents(file), contents -> {
                 if (contents.complete()) {
-                    copyLedgers(Emptying.of(contents), 0);
+                    copyLedgers(SourceFile.of(contents), 0);
                 } else {
-                    leave(file.number(), "parts of it cannot be read");
+                    skip(file.number(), "parts of it cannot be read");
                 }
             });
         }
 
         /** Skips a file. Continues in a new task, so that thousands of skipped files cannot overflow the stack. */
-        private void leave(long file, String why) {
-            noteKept(file, why);
+        private void skip(long file, String reason) {
+            warnSkipped(file, reason);
             loop.execute(() -> guarded(this::next));
         }
 
-        private void noteKept(long file, String why) {
-            if (unreadable.add(file)) {
-                log.warn("cannot compact entry-log file {}, so its space is not reclaimed: {}", file, why);
+        private void warnSkipped(long file, String reason) {
+            if (warned.add(file)) {
+                log.warn("cannot compact entry-log file {}, so its space is not reclaimed: {}", file, reason);
             }
         }
 
         /** Copies the live data of a file one ledger at a time, starting with the ledger at index {@code from}. */
-        private void copyLedgers(Emptying file, int from) {
+        private void copyLedgers(SourceFile file, int from) {
             List<LedgerNote> notes = file.notes();
-            int to = Math.min(notes.size(), from + LEDGERS_AT_ONCE);
+            int to = Math.min(notes.size(), from + LEDGERS_PER_TASK);
             for (int i = from; i < to; i++) {
                 long ledgerId = notes.get(i).ledgerId();
                 Promise<Boolean> copying = copy(file, notes.get(i));
@@ -402,7 +405,7 @@ final class Compaction {
                         if (all) {
                             copyLedgers(file, following);
                         } else {
-                            leave(file.file(), "not all of ledger %s can be copied".formatted(ledgerId));
+                            skip(file.file(), "not all of ledger %s can be copied".formatted(ledgerId));
                         }
                     });
                     return;
@@ -412,24 +415,24 @@ final class Compaction {
                 loop.execute(() -> guarded(() -> copyLedgers(file, to)));
                 return;
             }
-            emptied.add(file.contents());
+            compacted.add(file.contents());
             if (copied) {
                 next();
             } else {
                 // Nothing needs a flush, so delete the file now. Writers may be waiting for the space.
-                finishEmptied();
+                finishCompacted();
             }
         }
 
         /** Copies a ledger's live entries and state out of the file. Returns null if there is nothing to copy. */
-        private @Nullable Promise<Boolean> copy(Emptying file, LedgerNote note) {
+        private @Nullable Promise<Boolean> copy(SourceFile file, LedgerNote note) {
             long ledgerId = note.ledgerId();
             CacheShard shard = shardOf.apply(ledgerId);
-            boolean deletionCounts = note.forgotten() && isListed(index.filesOf(ledgerId), file.file() - 1);
+            boolean tombstoneNeeded = note.forgotten() && isListed(index.filesOf(ledgerId), file.file() - 1);
             if (index.ledger(ledgerId) == null) {
-                return deletionCounts ? deleteAgain(shard, ledgerId) : null;
+                return tombstoneNeeded ? rewriteTombstone(shard, ledgerId) : null;
             }
-            if (deletionCounts) {
+            if (tombstoneNeeded) {
                 // The id was reused after a deletion. This tombstone must stay until the older files with the deleted
                 // data are gone.
                 return loop.completed(false);
@@ -437,15 +440,15 @@ final class Compaction {
             long[] live = file.runs().getOrDefault(ledgerId, List.of()).stream()
                     .flatMapToLong(run -> Arrays.stream(index.current(run)))
                     .toArray();
-            return CopyForward.run(shard, flusher, hurried, ledgerId, live, loop);
+            return CopyForward.run(shard, flusher, urgent, ledgerId, live, loop);
         }
 
         /** Writes a ledger's tombstone again, because older files still hold data of the ledger. */
-        private Promise<Boolean> deleteAgain(CacheShard shard, long ledgerId) {
+        private Promise<Boolean> rewriteTombstone(CacheShard shard, long ledgerId) {
             Promise<Boolean> noted = loop.promise();
             shard.loop().execute(() -> {
                 // If a write cache has the ledger, its id is being reused, and a tombstone would delete the new data.
-                boolean free = !shard.mentions(ledgerId);
+                boolean free = !shard.hasLedger(ledgerId);
                 if (free) {
                     shard.note(LedgerNote.forget(ledgerId));
                 }
@@ -472,14 +475,14 @@ final class Compaction {
             return low < listed.size() && listed.get(low).number() <= Math.min(last, range[1]);
         }
 
-        private void finishEmptied() {
-            if (emptied.isEmpty() && flusher.waitsForRoom()) {
-                makeRoom();
-            } else if (emptied.isEmpty()) {
+        private void finishCompacted() {
+            if (compacted.isEmpty() && flusher.isBlockedByFullDisk()) {
+                freeSpaceOnFullDisk();
+            } else if (compacted.isEmpty()) {
                 freed.complete(bytes);
             } else if (copied) {
                 copied = false;
-                then(hurried ? flusher.flush(loop) : flusher.nextFlush(loop), flushed -> verify(new ArrayList<>()));
+                then(urgent ? flusher.flush(loop) : flusher.nextFlush(loop), flushed -> verify(new ArrayList<>()));
             } else {
                 verify(new ArrayList<>());
             }
@@ -490,11 +493,11 @@ final class Compaction {
          * those files. The others are left for a later round.
          */
         private void verify(List<FileContents> empty) {
-            if (emptied.isEmpty()) {
+            if (compacted.isEmpty()) {
                 delete(empty);
                 return;
             }
-            FileContents contents = emptied.remove(0);
+            FileContents contents = compacted.remove(0);
             if (isEmpty(contents)) {
                 empty.add(contents);
             }
@@ -516,9 +519,9 @@ final class Compaction {
                     long file = contents.file();
                     bytes += sizes.getOrDefault(file, 0L);
                     metrics.freed.add(sizes.getOrDefault(file, 0L));
-                    index.dropped(file, forgettable(contents));
+                    index.dropped(file, expiredTombstones(contents));
                     deleted.remove(file);
-                    readers.forEach(reader -> reader.forget(file));
+                    readers.forEach(reader -> reader.closeDeletedFile(file));
                 }
                 next();
             });
@@ -527,7 +530,7 @@ final class Compaction {
         /**
          * Returns the deleted ledgers whose tombstones can be dropped, because no remaining file can hold their data.
          */
-        private List<Long> forgettable(FileContents contents) {
+        private List<Long> expiredTombstones(FileContents contents) {
             return contents.notes().stream()
                     .map(LedgerNote::ledgerId)
                     .filter(ledgerId -> index.ledger(ledgerId) == null)

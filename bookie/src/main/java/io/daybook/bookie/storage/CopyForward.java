@@ -20,23 +20,23 @@ final class CopyForward {
 
     private final CacheShard shard;
     private final Flusher flusher;
-    private final boolean hurried;
+    private final boolean urgent;
     private final long ledgerId;
     private final long[] ids;
     private final Promise<Boolean> done;
 
     // The index in ids of the next entry to copy.
-    private int at;
+    private int position;
     // Whether all entries so far were readable.
-    private boolean all = true;
+    private boolean allReadable = true;
     // When the current read started.
-    private long begun;
+    private long readStartNanos;
 
     private CopyForward(
-            CacheShard shard, Flusher flusher, boolean hurried, long ledgerId, long[] ids, Promise<Boolean> done) {
+            CacheShard shard, Flusher flusher, boolean urgent, long ledgerId, long[] ids, Promise<Boolean> done) {
         this.shard = shard;
         this.flusher = flusher;
-        this.hurried = hurried;
+        this.urgent = urgent;
         this.ledgerId = ledgerId;
         this.ids = ids;
         this.done = done;
@@ -47,9 +47,9 @@ final class CopyForward {
      * copied, or if the ledger has been deleted.
      */
     static Promise<Boolean> run(
-            CacheShard shard, Flusher flusher, boolean hurried, long ledgerId, long[] ids, Loop caller) {
+            CacheShard shard, Flusher flusher, boolean urgent, long ledgerId, long[] ids, Loop caller) {
         Promise<Boolean> done = caller.promise();
-        shard.loop().execute(() -> new CopyForward(shard, flusher, hurried, ledgerId, ids, done).copyState());
+        shard.loop().execute(() -> new CopyForward(shard, flusher, urgent, ledgerId, ids, done).copyState());
         return done;
     }
 
@@ -63,68 +63,69 @@ final class CopyForward {
                 done.complete(true);
             } else {
                 shard.note(LedgerNote.of(ledgerId, state));
-                entries();
+                copyEntries();
             }
         });
     }
 
-    private void entries() {
-        while (at < ids.length && shard.holds(ledgerId, ids[at])) {
+    private void copyEntries() {
+        while (position < ids.length && shard.holds(ledgerId, ids[position])) {
             // The write cache already has a newer copy.
-            at++;
+            position++;
         }
         if (shard.isClosed()) {
             done.complete(false);
-        } else if (at == ids.length || shard.forgotten(ledgerId)) {
-            done.complete(all);
-        } else if (!hurried && shard.crowded()) {
+        } else if (position == ids.length || shard.hasDeletion(ledgerId)) {
+            done.complete(allReadable);
+        } else if (!urgent && shard.isUnderPressure()) {
             afterFlush(flusher.nextFlush(shard.loop()));
         } else {
-            begun = shard.loop().clock().nanos();
+            readStartNanos = shard.loop().clock().nanos();
             long epoch = shard.epoch();
-            shard.reader(ledgerId).fetch(ledgerId, ids[at], ids[ids.length - 1], PIECE_BYTES, shard.loop(), fetched -> {
-                if (fetched.block() != null) {
-                    put(fetched.block(), epoch);
-                    fetched.block().release();
-                } else {
-                    // An entry that is missing but not damaged has been deleted in the meantime.
-                    all &= fetched.damage() == null;
-                    at++;
-                    entries();
-                }
-            });
+            shard.reader(ledgerId)
+                    .fetch(ledgerId, ids[position], ids[ids.length - 1], PIECE_BYTES, shard.loop(), fetched -> {
+                        if (fetched.block() != null) {
+                            put(fetched.block(), epoch);
+                            fetched.block().release();
+                        } else {
+                            // An entry that is missing but not damaged has been deleted in the meantime.
+                            allReadable &= fetched.damage() == null;
+                            position++;
+                            copyEntries();
+                        }
+                    });
         }
     }
 
     /** Copies the wanted entries of a block. If a flush or deletion may have made the block stale, reads it again. */
     private void put(FetchedBlock block, long epoch) {
-        if (epoch != shard.epoch() || shard.forgotten(ledgerId) || shard.isClosed()) {
-            shard.loop().execute(this::entries);
+        if (epoch != shard.epoch() || shard.hasDeletion(ledgerId) || shard.isClosed()) {
+            shard.loop().execute(this::copyEntries);
             return;
         }
-        while (at < ids.length && ids[at] <= block.last()) {
-            int place = block.indexOf(ids[at]);
-            if (place >= 0 && !shard.holds(ledgerId, ids[at])) {
-                int start = block.recordEnd(place) - block.length(place);
-                if (!shard.put(ledgerId, ids[at], block.bytes().slice(start, block.length(place)))) {
+        while (position < ids.length && ids[position] <= block.last()) {
+            int index = block.indexOf(ids[position]);
+            if (index >= 0 && !shard.holds(ledgerId, ids[position])) {
+                int start = block.recordEnd(index) - block.length(index);
+                if (!shard.put(ledgerId, ids[position], block.bytes().slice(start, block.length(index)))) {
                     afterFlush(flusher.flush(shard.loop()));
                     return;
                 }
-                shard.copied(block.length(place));
+                shard.copied(block.length(index));
             }
-            at++;
+            position++;
         }
-        long pause = hurried ? 0 : shard.loop().clock().nanos() - begun;
-        shard.loop().schedule(pause, this::entries);
+        long pause = urgent ? 0 : shard.loop().clock().nanos() - readStartNanos;
+        shard.loop().schedule(pause, this::copyEntries);
     }
 
     private void afterFlush(Promise<Void> flushed) {
-        Futures.whenDone(flushed, shard.loop(), (room, failure) -> {
+        Futures.whenDone(flushed, shard.loop(), (ignored, failure) -> {
             if (failure != null) {
                 // The disk is full, or the store has been closed.
                 done.complete(false);
             } else {
-                entries();
+                copyEntries();
             }
         });
     }

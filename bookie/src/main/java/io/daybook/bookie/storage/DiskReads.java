@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class DiskReads {
     /** The initial read-ahead window, which is one entry log block. */
-    private static final long WINDOW_MIN = 64 << 10;
+    private static final long WINDOW_BYTES_MIN = 64 << 10;
 
     /** The maximum size of a fetch for a large request, unless the read-ahead window is larger. */
-    private static final long ASKED_MAX = 2 << 20;
+    private static final long FETCH_BYTES_MAX = 2 << 20;
 
     /** The maximum number of reads that wait for the disk. */
     private static final int WAITING_MAX = 20_000;
 
     /** The maximum number of ledgers for which read-ahead state is kept. */
-    private static final int TRACKS_MAX = 4096;
+    private static final int TRACKED_LEDGERS_MAX = 4096;
 
     private static final int ENTRY_BYTES_GUESS = 256;
 
@@ -46,35 +46,35 @@ final class DiskReads {
     private final long inFlightMax;
     private final StorageMetrics.Caches metrics;
 
-    private Map<Long, Track> tracks = new LinkedHashMap<>();
+    private Map<Long, LedgerReadState> readStates = new LinkedHashMap<>();
     private final ArrayDeque<Fetch> queue = new ArrayDeque<>();
     // The total size of the fetches in flight.
-    private long inFlight;
+    private long inFlightBytes;
     private int waiting;
 
     /** The read-ahead state and the pending fetches of one ledger. */
-    private static final class Track {
+    private static final class LedgerReadState {
         private final long ledgerId;
         private final List<Fetch> fetches = new ArrayList<>();
         // The entry id that a sequential reader would request next.
         private long expected = -1;
-        private long window = WINDOW_MIN;
+        private long window = WINDOW_BYTES_MIN;
 
-        Track(long ledgerId) {
+        LedgerReadState(long ledgerId) {
             this.ledgerId = ledgerId;
         }
     }
 
     /** One disk read. Each of {@code waiters} wants a single entry, and each of {@code receivers} the whole block. */
     private record Fetch(
-            Track track,
+            LedgerReadState readState,
             long entryId,
             long lastWanted,
             long bytesMax,
             List<Waiter> waiters,
-            List<BlockReceiver> whole) {
-        Fetch(Track track, long entryId, long lastWanted, long bytesMax) {
-            this(track, entryId, lastWanted, bytesMax, new ArrayList<>(1), new ArrayList<>(1));
+            List<BlockReceiver> receivers) {
+        Fetch(LedgerReadState readState, long entryId, long lastWanted, long bytesMax) {
+            this(readState, entryId, lastWanted, bytesMax, new ArrayList<>(1), new ArrayList<>(1));
         }
     }
 
@@ -110,7 +110,7 @@ final class DiskReads {
         this.readers = readers;
         this.buffers = buffers;
         this.cache = new ReadCache(cacheBytes);
-        this.windowMax = Math.max(WINDOW_MIN, windowMax);
+        this.windowMax = Math.max(WINDOW_BYTES_MIN, windowMax);
         this.inFlightMax = Math.max(cacheBytes, this.windowMax);
         this.metrics = metrics;
     }
@@ -126,7 +126,7 @@ final class DiskReads {
         if (block == null) {
             return null;
         }
-        metrics.foundRead.increment();
+        metrics.readCacheHits.increment();
         if (entryId == block.middle()) {
             fetchAhead(ledgerId, block);
         }
@@ -134,14 +134,14 @@ final class DiskReads {
     }
 
     private void fetchAhead(long ledgerId, FetchedBlock block) {
-        Track track = tracks.get(ledgerId);
-        if (track != null
-                && track.window > WINDOW_MIN
-                && track.fetches.isEmpty()
-                && block.last() + 1 == track.expected
-                && !shard.holds(ledgerId, track.expected)) {
-            track.window = Math.min(windowMax, track.window * 2);
-            start(new Fetch(track, track.expected, Long.MAX_VALUE, track.window));
+        LedgerReadState readState = readStates.get(ledgerId);
+        if (readState != null
+                && readState.window > WINDOW_BYTES_MIN
+                && readState.fetches.isEmpty()
+                && block.last() + 1 == readState.expected
+                && !shard.holds(ledgerId, readState.expected)) {
+            readState.window = Math.min(windowMax, readState.window * 2);
+            start(new Fetch(readState, readState.expected, Long.MAX_VALUE, readState.window));
         }
     }
 
@@ -152,7 +152,7 @@ final class DiskReads {
     FetchedBlock block(long ledgerId, long entryId, boolean ahead) {
         FetchedBlock block = cache.find(ledgerId, entryId);
         if (block != null) {
-            metrics.foundRead.increment();
+            metrics.readCacheHits.increment();
             block.markUsed();
             if (ahead) {
                 fetchAhead(ledgerId, block);
@@ -169,32 +169,32 @@ final class DiskReads {
      */
     void fetchRecords(
             long ledgerId, long entryId, long lastWanted, long bytesWanted, boolean ahead, BlockReceiver receiver) {
-        metrics.notFound.increment();
+        metrics.misses.increment();
         if (waiting >= WAITING_MAX) {
             receiver.accept(null, false, null, overloaded(ledgerId, entryId));
             return;
         }
         waiting++;
-        Track track = track(ledgerId);
-        long most = Math.max(windowMax, ASKED_MAX);
+        LedgerReadState readState = readState(ledgerId);
+        long bytesLimit = Math.max(windowMax, FETCH_BYTES_MAX);
         // Allow for partial blocks at both ends.
-        long bytes = Math.min(Math.max(bytesWanted, WINDOW_MIN), most)
-                + 2 * WINDOW_MIN;
-        for (Fetch fetch : track.fetches) {
+        long bytes = Math.min(Math.max(bytesWanted, WINDOW_BYTES_MIN), bytesLimit) + 2 * WINDOW_BYTES_MIN;
+        for (Fetch fetch : readState.fetches) {
             if (fetch.entryId == entryId && fetch.bytesMax >= bytes && fetch.lastWanted >= lastWanted) {
                 // Share a fetch that another reader has started for the same range.
-                fetch.whole.add(receiver);
+                fetch.receivers.add(receiver);
                 return;
             }
         }
         long last = lastWanted;
         if (ahead) {
-            track.window = entryId == track.expected ? Math.min(windowMax, track.window * 2) : WINDOW_MIN;
-            bytes = Math.max(bytes, track.window);
+            readState.window =
+                    entryId == readState.expected ? Math.min(windowMax, readState.window * 2) : WINDOW_BYTES_MIN;
+            bytes = Math.max(bytes, readState.window);
             last = Long.MAX_VALUE;
         }
-        Fetch fetch = new Fetch(track, entryId, last, bytes);
-        fetch.whole.add(receiver);
+        Fetch fetch = new Fetch(readState, entryId, last, bytes);
+        fetch.receivers.add(receiver);
         start(fetch);
     }
 
@@ -206,7 +206,7 @@ final class DiskReads {
 
     /** Reads one entry from disk. */
     void read(long ledgerId, long entryId, Promise<ReadOutcome> result) {
-        metrics.notFound.increment();
+        metrics.misses.increment();
         read(ledgerId, true, new Waiter(entryId, result));
     }
 
@@ -216,9 +216,9 @@ final class DiskReads {
             return;
         }
         waiting++;
-        Track track = track(ledgerId);
+        LedgerReadState readState = readState(ledgerId);
         if (mayJoin) {
-            for (Fetch fetch : track.fetches) {
+            for (Fetch fetch : readState.fetches) {
                 if (waiter.entryId >= fetch.entryId
                         && waiter.entryId <= fetch.lastWanted
                         && waiter.entryId - fetch.entryId < fetch.bytesMax / ENTRY_BYTES_GUESS) {
@@ -227,29 +227,29 @@ final class DiskReads {
                 }
             }
         }
-        boolean inOrder = waiter.entryId == track.expected;
-        track.window = inOrder ? Math.min(windowMax, track.window * 2) : WINDOW_MIN;
-        Fetch fetch = new Fetch(track, waiter.entryId, Long.MAX_VALUE, track.window);
+        boolean inOrder = waiter.entryId == readState.expected;
+        readState.window = inOrder ? Math.min(windowMax, readState.window * 2) : WINDOW_BYTES_MIN;
+        Fetch fetch = new Fetch(readState, waiter.entryId, Long.MAX_VALUE, readState.window);
         fetch.waiters.add(waiter);
         start(fetch);
     }
 
-    private Track track(long ledgerId) {
-        Track track = tracks.get(ledgerId);
-        if (track == null) {
-            if (tracks.size() >= TRACKS_MAX) {
+    private LedgerReadState readState(long ledgerId) {
+        LedgerReadState readState = readStates.get(ledgerId);
+        if (readState == null) {
+            if (readStates.size() >= TRACKED_LEDGERS_MAX) {
                 // Fetches in flight keep a reference to their own state.
-                tracks = new LinkedHashMap<>();
+                readStates = new LinkedHashMap<>();
             }
-            track = new Track(ledgerId);
-            tracks.put(ledgerId, track);
+            readState = new LedgerReadState(ledgerId);
+            readStates.put(ledgerId, readState);
         }
-        return track;
+        return readState;
     }
 
     private void start(Fetch fetch) {
-        fetch.track.fetches.add(fetch);
-        if (inFlight > 0 && inFlight + fetch.bytesMax > inFlightMax) {
+        fetch.readState.fetches.add(fetch);
+        if (inFlightBytes > 0 && inFlightBytes + fetch.bytesMax > inFlightMax) {
             // The queue is bounded by the limit on waiting reads.
             queue.add(fetch);
         } else {
@@ -258,9 +258,9 @@ final class DiskReads {
     }
 
     private void send(Fetch fetch) {
-        inFlight += fetch.bytesMax;
+        inFlightBytes += fetch.bytesMax;
         long epoch = shard.epoch();
-        long ledgerId = fetch.track.ledgerId;
+        long ledgerId = fetch.readState.ledgerId;
         readers.apply(ledgerId)
                 .fetch(
                         ledgerId,
@@ -268,49 +268,49 @@ final class DiskReads {
                         fetch.lastWanted,
                         fetch.bytesMax,
                         loop,
-                        fetched -> arrived(fetch, fetched, epoch));
+                        fetched -> onFetched(fetch, fetched, epoch));
     }
 
-    private void arrived(Fetch fetch, Fetched fetched, long epoch) {
-        inFlight -= fetch.bytesMax;
-        Track track = fetch.track;
-        track.fetches.remove(fetch);
+    private void onFetched(Fetch fetch, Fetched fetched, long epoch) {
+        inFlightBytes -= fetch.bytesMax;
+        LedgerReadState readState = fetch.readState;
+        readState.fetches.remove(fetch);
         if (shard.isClosed()) {
             if (fetched.block() != null) {
                 fetched.block().release();
             }
             return;
         }
-        List<Waiter> unanswered = new ArrayList<>();
+        List<Waiter> unserved = new ArrayList<>();
         FetchedBlock block = fetched.block();
         if (block != null) {
-            track.expected = block.last() + 1;
+            readState.expected = block.last() + 1;
         }
-        waiting -= fetch.waiters.size() + fetch.whole.size();
-        ReadOutcome none = block != null
+        waiting -= fetch.waiters.size() + fetch.receivers.size();
+        ReadOutcome notFound = block != null
                 ? null
-                : fetched.damage() == null ? shard.absence() : new ReadOutcome.Damaged(fetched.damage());
+                : fetched.damage() == null ? shard.notFoundOutcome() : new ReadOutcome.Damaged(fetched.damage());
         boolean current = block != null && isCurrent(block, epoch);
-        for (BlockReceiver receiver : fetch.whole) {
-            receiver.accept(block, current, none, null);
+        for (BlockReceiver receiver : fetch.receivers) {
+            receiver.accept(block, current, notFound, null);
         }
         for (Waiter waiter : fetch.waiters) {
             ByteBuf body = block == null ? null : block.copy(waiter.entryId, buffers);
             if (body != null) {
                 waiter.result.complete(new ReadOutcome.Found(body));
             } else if (waiter.entryId == fetch.entryId) {
-                waiter.result.complete(none);
+                waiter.result.complete(notFound);
             } else {
-                unanswered.add(waiter);
+                unserved.add(waiter);
             }
         }
         if (block != null) {
-            keep(block, epoch);
+            cacheIfCurrent(block, epoch);
         }
-        for (Waiter waiter : unanswered) {
-            readAgain(track.ledgerId, block != null, waiter);
+        for (Waiter waiter : unserved) {
+            readAgain(readState.ledgerId, block != null, waiter);
         }
-        while (!queue.isEmpty() && (inFlight == 0 || inFlight + queue.peek().bytesMax <= inFlightMax)) {
+        while (!queue.isEmpty() && (inFlightBytes == 0 || inFlightBytes + queue.peek().bytesMax <= inFlightMax)) {
             send(queue.remove());
         }
     }
@@ -329,12 +329,12 @@ final class DiskReads {
      * cache.
      */
     private boolean isCurrent(FetchedBlock block, long epoch) {
-        return epoch == shard.epoch() && !shard.forgotten(block.ledgerId());
+        return epoch == shard.epoch() && !shard.hasDeletion(block.ledgerId());
     }
 
     /** Adds a block to the read cache, unless one of its entries may have been rewritten since the fetch began. */
-    private void keep(FetchedBlock block, long epoch) {
-        if (isCurrent(block, epoch) && shard.lastUnwritten(block.ledgerId(), block.first()) >= block.last()) {
+    private void cacheIfCurrent(FetchedBlock block, long epoch) {
+        if (isCurrent(block, epoch) && shard.lastBeforeCached(block.ledgerId(), block.first()) >= block.last()) {
             cache.add(block);
             metrics.readBytes.set(cache.bytes());
         } else {

@@ -43,7 +43,7 @@ final class EntryReader {
     private static final int DIRECT_BYTES_MIN = 256 << 10;
 
     // The number of index rows that a listing scans before it yields to other tasks.
-    private static final int LEDGERS_AT_ONCE = 1000;
+    private static final int LEDGERS_PER_TASK = 1000;
 
     private record OpenFile(long number, boolean direct) {}
 
@@ -53,14 +53,13 @@ final class EntryReader {
     private final EntryIndex index;
     private final ByteBufAllocator buffers;
     private final int openFilesMax;
-    private final Timer reads;
+    private final Timer readTimer;
     private boolean closed;
     private volatile BiConsumer<Long, Long> onDamage = (ledgerId, entryId) -> {};
     // The open files, least recently used first. This is not a Caffeine cache because the limit on descriptors is
     // strict: an evicted file must be closed immediately, on this loop, and must never be the one that a read is about
     // to use.
-    private final LinkedHashMap<OpenFile, Promise<DiskFile>> open =
-            new LinkedHashMap<>(16, 0.75f, true);
+    private final LinkedHashMap<OpenFile, Promise<DiskFile>> openFiles = new LinkedHashMap<>(16, 0.75f, true);
 
     EntryReader(
             Loop loop,
@@ -69,14 +68,14 @@ final class EntryReader {
             EntryIndex index,
             ByteBufAllocator buffers,
             int openFilesMax,
-            Timer reads) {
+            Timer readTimer) {
         this.loop = loop;
         this.disk = disk;
         this.entryLog = entryLog;
         this.index = index;
         this.buffers = buffers;
         this.openFilesMax = openFilesMax;
-        this.reads = reads;
+        this.readTimer = readTimer;
     }
 
     /**
@@ -95,9 +94,9 @@ final class EntryReader {
      */
     void fetch(long ledgerId, long entryId, long lastWanted, long bytesMax, Loop caller, Consumer<Fetched> receiver) {
         loop.execute(() -> {
-            long begun = loop.clock().nanos();
+            long startNanos = loop.clock().nanos();
             find(ledgerId, entryId, lastWanted, bytesMax, fetched -> {
-                reads.record(loop.clock().nanos() - begun);
+                readTimer.record(loop.clock().nanos() - startNanos);
                 if (fetched.damage() != null && !closed) {
                     onDamage.accept(ledgerId, entryId);
                 }
@@ -128,10 +127,10 @@ final class EntryReader {
     }
 
     /** Closes a deleted file, so that its disk space is freed. May be called from any loop. */
-    void forget(long file) {
+    void closeDeletedFile(long file) {
         loop.execute(() -> {
             for (boolean direct : new boolean[] {false, true}) {
-                Promise<DiskFile> opened = open.remove(new OpenFile(file, direct));
+                Promise<DiskFile> opened = openFiles.remove(new OpenFile(file, direct));
                 if (opened != null) {
                     opened.thenAccept(DiskFile::close);
                 }
@@ -144,36 +143,36 @@ final class EntryReader {
      * {@code caller}.
      */
     Promise<long[]> ledgers(long after, int countMax, Predicate<LedgerNote> wanted, Loop caller) {
-        Promise<long[]> answer = caller.promise();
-        list(after, countMax, wanted, new ArrayList<>(), answer);
-        return answer;
+        Promise<long[]> result = caller.promise();
+        list(after, countMax, wanted, new ArrayList<>(), result);
+        return result;
     }
 
     private void list(
-            long after, int countMax, Predicate<LedgerNote> wanted, List<Long> found, Promise<long[]> answer) {
+            long after, int countMax, Predicate<LedgerNote> wanted, List<Long> found, Promise<long[]> result) {
         loop.execute(() -> {
             try {
                 checkOpen();
-                long last = index.view(after, LEDGERS_AT_ONCE, note -> {
+                long last = index.scanLedgers(after, LEDGERS_PER_TASK, note -> {
                     if (wanted.test(note)) {
                         found.add(note.ledgerId());
                     }
                     return found.size() < countMax;
                 });
                 if (last >= 0 && found.size() < countMax) {
-                    list(last, countMax, wanted, found, answer);
+                    list(last, countMax, wanted, found, result);
                 } else {
-                    answer.complete(found.stream().mapToLong(Long::longValue).toArray());
+                    result.complete(found.stream().mapToLong(Long::longValue).toArray());
                 }
             } catch (BookieException.Damaged damaged) {
-                answer.completeExceptionally(damaged);
+                result.completeExceptionally(damaged);
             }
         });
     }
 
     /** Completes on {@code caller} with those of {@code ledgers} that have a current entry in one of {@code files}. */
     Promise<long[]> ledgersIn(Set<Long> files, long[] ledgers, Loop caller) {
-        return ask(
+        return query(
                 () -> Arrays.stream(ledgers)
                         .filter(ledgerId -> index.needs(ledgerId, files))
                         .toArray(),
@@ -182,7 +181,7 @@ final class EntryReader {
 
     /** Completes on {@code caller} with the ledger's state in the index, or with null if there is none. */
     Promise<@Nullable LedgerNote> ledger(long ledgerId, Loop caller) {
-        return ask(() -> index.ledger(ledgerId), caller);
+        return query(() -> index.ledger(ledgerId), caller);
     }
 
     /**
@@ -190,36 +189,36 @@ final class EntryReader {
      * order.
      */
     Promise<long[]> entries(long ledgerId, long first, long last, Loop caller) {
-        return ask(() -> index.entries(ledgerId, first, last), caller);
+        return query(() -> index.entries(ledgerId, first, last), caller);
     }
 
-    private <T extends @Nullable Object> Promise<T> ask(Supplier<T> question, Loop caller) {
-        Promise<T> answer = caller.promise();
+    private <T extends @Nullable Object> Promise<T> query(Supplier<T> lookup, Loop caller) {
+        Promise<T> result = caller.promise();
         loop.execute(() -> {
             try {
                 checkOpen();
-                answer.complete(question.get());
+                result.complete(lookup.get());
             } catch (BookieException.Damaged damaged) {
-                answer.completeExceptionally(damaged);
+                result.completeExceptionally(damaged);
             }
         });
-        return answer;
+        return result;
     }
 
     private void read(long ledgerId, long entryId, ReadRange range, Consumer<Fetched> receiver) {
         boolean direct = range.length() >= DIRECT_BYTES_MIN;
         OpenFile key = new OpenFile(range.file(), direct);
-        Promise<DiskFile> opening = open.get(key);
+        Promise<DiskFile> opening = openFiles.get(key);
         if (opening == null) {
             Disk.Access access = direct ? Disk.Access.READ_DIRECT : Disk.Access.READ;
             opening = disk.open(entryLog.path(range.file()), access, loop);
-            open.put(key, opening);
+            openFiles.put(key, opening);
             closeOldest();
         }
         Promise<DiskFile> opened = opening;
         Futures.whenDone(opened, loop, (file, failure) -> {
             if (file == null || closed) {
-                open.remove(key, opened);
+                openFiles.remove(key, opened);
                 if (!closed && !entryLog.has(range.file())) {
                     find(
                             ledgerId,
@@ -230,12 +229,12 @@ final class EntryReader {
                             receiver);
                 } else {
                     if (!closed) {
-                        entryLog.doubt();
+                        entryLog.probeDisks();
                     }
                     receiver.accept(damage(failure));
                 }
             } else {
-                read(ledgerId, entryId, range, file, () -> reopenLater(key, opened, file), receiver);
+                read(ledgerId, entryId, range, file, () -> closeAfterFailure(key, opened, file), receiver);
             }
         });
     }
@@ -248,13 +247,13 @@ final class EntryReader {
             DiskFile file,
             Runnable onFailure,
             Consumer<Fetched> receiver) {
-        int unit = file.alignment();
-        long from = range.offset() / unit * unit;
+        int alignment = file.alignment();
+        long from = range.offset() / alignment * alignment;
         int skipped = (int) (range.offset() - from);
         int needed = skipped + range.length();
-        int length = (needed + unit - 1) / unit * unit;
-        ByteBuf bytes = buffers.buffer(length + unit);
-        int start = unit > 1 && bytes.hasMemoryAddress() ? (int) -bytes.memoryAddress() & (unit - 1) : 0;
+        int length = (needed + alignment - 1) / alignment * alignment;
+        ByteBuf bytes = buffers.buffer(length + alignment);
+        int start = alignment > 1 && bytes.hasMemoryAddress() ? (int) -bytes.memoryAddress() & (alignment - 1) : 0;
         bytes.setIndex(start, start);
         Futures.whenDone(file.read(from, length, bytes), loop, (count, readFailure) -> {
             if (count == null || count < needed) {
@@ -266,7 +265,7 @@ final class EntryReader {
                     return;
                 }
                 if (!closed) {
-                    entryLog.doubt();
+                    entryLog.probeDisks();
                 }
                 receiver.accept(damage(
                         readFailure != null
@@ -283,15 +282,15 @@ final class EntryReader {
         });
     }
 
-    private void reopenLater(OpenFile key, Promise<DiskFile> opened, DiskFile file) {
-        if (open.remove(key, opened)) {
+    private void closeAfterFailure(OpenFile key, Promise<DiskFile> opened, DiskFile file) {
+        if (openFiles.remove(key, opened)) {
             file.close();
         }
     }
 
     private void closeOldest() {
-        if (open.size() > openFilesMax) {
-            Iterator<Promise<DiskFile>> oldest = open.values().iterator();
+        if (openFiles.size() > openFilesMax) {
+            Iterator<Promise<DiskFile>> oldest = openFiles.values().iterator();
             Promise<DiskFile> closing = oldest.next();
             oldest.remove();
             // The close runs after the reads that were already submitted.
@@ -309,10 +308,10 @@ final class EntryReader {
     /** Closes all files. Later reads fail. Must be called on the read loop. */
     void close() {
         closed = true;
-        for (Promise<DiskFile> opened : open.values()) {
+        for (Promise<DiskFile> opened : openFiles.values()) {
             opened.thenAccept(DiskFile::close);
         }
-        open.clear();
+        openFiles.clear();
     }
 
     /**
@@ -325,7 +324,7 @@ final class EntryReader {
             count += run.ids().count();
         }
         long[] ids = new long[count];
-        long[] places = new long[count];
+        long[] locations = new long[count];
         int found = 0;
         String problem = null;
         for (EntryRun run : range.runs()) {
@@ -347,7 +346,7 @@ final class EntryReader {
                 long id = EntryLogFormat.recordEntry(bytes, record);
                 if (id >= range.firstEntry() && id <= range.lastEntry()) {
                     ids[found] = id;
-                    places[found++] = (long) (record + EntryLogFormat.RECORD_HEADER_BYTES) << 32 | length;
+                    locations[found++] = (long) (record + EntryLogFormat.RECORD_HEADER_BYTES) << 32 | length;
                 }
                 record += EntryLogFormat.RECORD_HEADER_BYTES + length;
             }
@@ -363,7 +362,7 @@ final class EntryReader {
                                     .formatted(entryId, ledgerId, range.file()));
         }
         return new Fetched(
-                new FetchedBlock(ledgerId, Arrays.copyOf(ids, found), Arrays.copyOf(places, found), bytes), null);
+                new FetchedBlock(ledgerId, Arrays.copyOf(ids, found), Arrays.copyOf(locations, found), bytes), null);
     }
 
     private static Fetched damage(@Nullable Throwable failure) {

@@ -62,13 +62,13 @@ class EntryTable {
     /** Returns the location of an entry, or -1 if it is not in the table. */
     final long find(long id) {
         int leaf = leafFor(id);
-        long[] in = cells(leaf);
-        int at = search(in, count(leaf), id);
-        return at >= 0 ? in[at * 2 + 1] : -1;
+        long[] pairs = cells(leaf);
+        int at = search(pairs, count(leaf), id);
+        return at >= 0 ? pairs[at * 2 + 1] : -1;
     }
 
     /** Sets the location of an entry, which must not be negative. */
-    final void put(long id, long place) {
+    final void put(long id, long location) {
         if (id > last()) {
             if (count == LEAF_IDS) {
                 insertLeaf(fullCount, new Leaf(cells, count));
@@ -78,35 +78,36 @@ class EntryTable {
                 cells = Arrays.copyOf(cells, count * 4);
             }
             cells[count * 2] = id;
-            cells[count * 2 + 1] = place;
+            cells[count * 2 + 1] = location;
             count++;
             size++;
         } else {
-            putAmong(leafFor(id), id, place);
+            putOutOfOrder(leafFor(id), id, location);
         }
     }
 
-    private void putAmong(int leaf, long id, long place) {
-        long[] in = cells(leaf);
-        int number = count(leaf);
-        int at = search(in, number, id);
+    private void putOutOfOrder(int leaf, long id, long location) {
+        long[] pairs = cells(leaf);
+        int pairCount = count(leaf);
+        int at = search(pairs, pairCount, id);
         if (at >= 0) {
-            in[at * 2 + 1] = place;
+            pairs[at * 2 + 1] = location;
             return;
         }
-        if (number == LEAF_IDS) {
-            int half = number / 2;
-            insertLeaf(leaf, new Leaf(Arrays.copyOf(in, half * 2), half));
-            set(leaf + 1, Arrays.copyOfRange(in, half * 2, number * 2), number - half);
-            putAmong(leafFor(id), id, place);
+        if (pairCount == LEAF_IDS) {
+            int half = pairCount / 2;
+            insertLeaf(leaf, new Leaf(Arrays.copyOf(pairs, half * 2), half));
+            set(leaf + 1, Arrays.copyOfRange(pairs, half * 2, pairCount * 2), pairCount - half);
+            putOutOfOrder(leafFor(id), id, location);
             return;
         }
         int index = -at - 1;
-        long[] grown = in.length >= number * 2 + 2 ? in : Arrays.copyOf(in, Math.min(LEAF_IDS, number * 2) * 2);
-        System.arraycopy(in, index * 2, grown, index * 2 + 2, (number - index) * 2);
+        long[] grown =
+                pairs.length >= pairCount * 2 + 2 ? pairs : Arrays.copyOf(pairs, Math.min(LEAF_IDS, pairCount * 2) * 2);
+        System.arraycopy(pairs, index * 2, grown, index * 2 + 2, (pairCount - index) * 2);
         grown[index * 2] = id;
-        grown[index * 2 + 1] = place;
-        set(leaf, grown, number + 1);
+        grown[index * 2 + 1] = location;
+        set(leaf, grown, pairCount + 1);
         size++;
     }
 
@@ -120,36 +121,36 @@ class EntryTable {
     }
 
     /** Iterates over the entries of a frozen table in ascending order. */
-    final class Walk {
+    final class Cursor {
         private int leaf;
-        private long[] in = cells(0);
-        private int number = count(0);
+        private long[] pairs = cells(0);
+        private int pairCount = count(0);
         private int at = -1;
 
         boolean next() {
-            if (++at == number && leaf < fullCount) {
+            if (++at == pairCount && leaf < fullCount) {
                 leaf++;
-                in = cells(leaf);
-                number = count(leaf);
+                pairs = cells(leaf);
+                pairCount = count(leaf);
                 at = 0;
             }
-            return at < number;
+            return at < pairCount;
         }
 
         long id() {
-            return in[at * 2];
+            return pairs[at * 2];
         }
 
-        long place() {
-            return in[at * 2 + 1];
+        long location() {
+            return pairs[at * 2 + 1];
         }
 
         /**
          * Returns the location of the entry that is {@code entries} positions ahead, or -1 if that is beyond this leaf.
          */
-        long placeAhead(int entries) {
+        long locationAhead(int entries) {
             int ahead = at + entries;
-            return ahead < number ? in[ahead * 2 + 1] : -1;
+            return ahead < pairCount ? pairs[ahead * 2 + 1] : -1;
         }
     }
 
@@ -161,12 +162,12 @@ class EntryTable {
         return leaf == fullCount ? count : full[leaf].count;
     }
 
-    private void set(int leaf, long[] in, int number) {
+    private void set(int leaf, long[] pairs, int pairCount) {
         if (leaf == fullCount) {
-            cells = in;
-            count = number;
+            cells = pairs;
+            count = pairCount;
         } else {
-            full[leaf] = new Leaf(in, number);
+            full[leaf] = new Leaf(pairs, pairCount);
         }
     }
 
@@ -199,15 +200,15 @@ class EntryTable {
     }
 
     /** Finds an id by binary search. The result has the same meaning as that of {@code Arrays.binarySearch}. */
-    private static int search(long[] in, int number, long id) {
+    private static int search(long[] pairs, int pairCount, long id) {
         int low = 0;
-        int high = number - 1;
+        int high = pairCount - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            long there = in[middle * 2];
-            if (there < id) {
+            long middleId = pairs[middle * 2];
+            if (middleId < id) {
                 low = middle + 1;
-            } else if (there > id) {
+            } else if (middleId > id) {
                 high = middle - 1;
             } else {
                 return middle;

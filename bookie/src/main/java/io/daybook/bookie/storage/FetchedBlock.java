@@ -15,16 +15,16 @@ final class FetchedBlock {
     // The entry ids in ascending order.
     private final long[] ids;
     // For each entry, (index of its body in the buffer << 32 | length).
-    private final long[] places;
+    private final long[] locations;
     private final ByteBuf bytes;
     // The reference bit for the read cache's second-chance eviction.
     private boolean used;
 
     /** Takes ownership of {@code bytes}. */
-    FetchedBlock(long ledgerId, long[] ids, long[] places, ByteBuf bytes) {
+    FetchedBlock(long ledgerId, long[] ids, long[] locations, ByteBuf bytes) {
         this.ledgerId = ledgerId;
         this.ids = ids;
-        this.places = places;
+        this.locations = locations;
         this.bytes = bytes;
     }
 
@@ -66,17 +66,17 @@ final class FetchedBlock {
 
     /** Returns the length of the entry at a position. */
     int length(int at) {
-        return (int) places[at];
+        return (int) locations[at];
     }
 
     /** Returns the index in {@link #bytes} of the record header of the entry at a position. */
     int recordStart(int at) {
-        return (int) (places[at] >>> 32) - EntryLogFormat.RECORD_HEADER_BYTES;
+        return (int) (locations[at] >>> 32) - EntryLogFormat.RECORD_HEADER_BYTES;
     }
 
     /** Returns the index in {@link #bytes} just after the entry at a position. */
     int recordEnd(int at) {
-        return (int) (places[at] >>> 32) + length(at);
+        return (int) (locations[at] >>> 32) + length(at);
     }
 
     /** Returns whether the next record directly follows the one at position {@code at}, which must not be the last. */
@@ -101,12 +101,12 @@ final class FetchedBlock {
             return null;
         }
         used = true;
-        int length = (int) places[at];
-        return buffers.buffer(length).writeBytes(bytes, (int) (places[at] >>> 32), length);
+        int length = (int) locations[at];
+        return buffers.buffer(length).writeBytes(bytes, (int) (locations[at] >>> 32), length);
     }
 
     /** Clears the reference bit, and returns its previous value. */
-    boolean takeUsed() {
+    boolean getAndClearUsed() {
         boolean was = used;
         used = false;
         return was;

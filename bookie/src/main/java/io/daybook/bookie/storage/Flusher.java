@@ -47,9 +47,9 @@ public final class Flusher {
     // A generous estimate of the space needed for both copies of the manifest.
     private static final long MANIFEST_BYTES = 1 << 20;
     // The maximum time that a flush waits for the check for deleted ledgers.
-    private static final long NEWS_WAIT = 1_000_000_000;
+    private static final long DELETION_CHECK_TIMEOUT_NANOS = 1_000_000_000;
     // The interval between attempts on a full disk.
-    private static final long ROOM_RETRY = 1_000_000_000;
+    private static final long DISK_FULL_RETRY_NANOS = 1_000_000_000;
 
     private final Loop loop;
     private final Disk disk;
@@ -65,21 +65,21 @@ public final class Flusher {
     private @Nullable CheckpointedLog journal;
     private List<Promise<Void>> waiting = new ArrayList<>();
     // Callers that wait for the next flush without triggering it.
-    private List<Promise<Void>> patient = new ArrayList<>();
+    private List<Promise<Void>> passiveWaiters = new ArrayList<>();
     private boolean running;
-    private boolean again;
+    private boolean rerunRequested;
     private Loop.@Nullable Timer timer;
     // Finds deleted ledgers before a flush, so that their entries need not be written.
-    private @Nullable Function<Loop, Promise<Void>> news;
-    private boolean listening;
+    private @Nullable Function<Loop, Promise<Void>> deletionCheck;
+    private boolean deletionCheckRunning;
     // Set after a permanent failure, and on close.
     private BookieException.@Nullable Stopped failure;
     // Set while the current flush is waiting for disk space.
-    private BookieException.@Nullable Overloaded full;
-    private volatile boolean hurried;
-    private volatile boolean pressed;
+    private BookieException.@Nullable Overloaded diskFull;
+    private volatile boolean urgent;
+    private volatile boolean spedUp;
     // When the first write after the last flush arrived.
-    private long filling;
+    private long fillStartNanos;
 
     Flusher(
             Loop loop,
@@ -99,7 +99,7 @@ public final class Flusher {
     }
 
     /** Sets the caches to flush. Must be called before any other method. */
-    void serve(List<CacheShard> all) {
+    void setShards(List<CacheShard> all) {
         shards = List.copyOf(all);
     }
 
@@ -110,67 +110,67 @@ public final class Flusher {
 
     /** Requests a flush, which starts after the check for deleted ledgers. */
     void request() {
-        loop.execute(this::startInformed);
+        loop.execute(this::startAfterDeletionCheck);
     }
 
     /**
      * Requests a flush because a write cache is half full. If the cache filled quickly, the check for deleted ledgers
      * is skipped, because the other half would fill up before the check and the flush have finished.
      */
-    void halfFull() {
+    void onHalfFull() {
         loop.execute(() -> {
-            if (loop.clock().nanos() - filling < 2 * NEWS_WAIT) {
+            if (loop.clock().nanos() - fillStartNanos < 2 * DELETION_CHECK_TIMEOUT_NANOS) {
                 start();
             } else {
-                startInformed();
+                startAfterDeletionCheck();
             }
         });
     }
 
     /** Sets the check for deleted ledgers that runs before each flush that is not urgent. */
-    void ask(Function<Loop, Promise<Void>> source) {
-        news = source;
+    void setDeletionCheck(Function<Loop, Promise<Void>> check) {
+        deletionCheck = check;
     }
 
     /** Starts a flush after the check for deleted ledgers has finished or timed out. */
-    private void startInformed() {
-        Function<Loop, Promise<Void>> source = news;
-        if (source == null || hurried || running) {
+    private void startAfterDeletionCheck() {
+        Function<Loop, Promise<Void>> check = deletionCheck;
+        if (check == null || urgent || running) {
             start();
-        } else if (!listening) {
-            listening = true;
-            Loop.Timer patience = loop.schedule(NEWS_WAIT, this::heard);
-            Futures.whenDone(source.apply(loop), loop, (known, failure) -> {
-                patience.cancel();
-                heard();
+        } else if (!deletionCheckRunning) {
+            deletionCheckRunning = true;
+            Loop.Timer timeout = loop.schedule(DELETION_CHECK_TIMEOUT_NANOS, this::onDeletionCheckDone);
+            Futures.whenDone(check.apply(loop), loop, (known, failure) -> {
+                timeout.cancel();
+                onDeletionCheckDone();
             });
         }
     }
 
-    private void heard() {
-        if (listening) {
+    private void onDeletionCheckDone() {
+        if (deletionCheckRunning) {
             start();
         }
     }
 
     /** Speeds up the current flush because the caches are filling quickly: it then pauses only as long as it writes. */
     void speedUp() {
-        pressed = true;
+        spedUp = true;
     }
 
     /** Makes the current flush run at full speed, because an add is waiting for cache space. */
-    void flushNow() {
-        hurried = true;
+    void disablePacing() {
+        urgent = true;
     }
 
     /** Ensures that a flush starts within the flush interval. Called on the first write to an empty cache. */
-    void somethingToFlush() {
+    void scheduleFlush() {
         loop.execute(() -> {
             if (timer == null && failure == null) {
-                filling = loop.clock().nanos();
+                fillStartNanos = loop.clock().nanos();
                 timer = loop.schedule(config.flushInterval().toNanos(), () -> {
                     timer = null;
-                    startInformed();
+                    startAfterDeletionCheck();
                 });
             }
         });
@@ -181,15 +181,15 @@ public final class Flusher {
      */
     Promise<Void> flush(Loop caller) {
         Promise<Void> done = caller.promise();
-        hurried = true;
+        urgent = true;
         loop.execute(() -> {
             if (failure != null) {
                 done.completeExceptionally(failure);
-            } else if (full != null) {
-                done.completeExceptionally(full);
+            } else if (diskFull != null) {
+                done.completeExceptionally(diskFull);
             } else {
                 // Set the flag again, because the end of the previous flush may have cleared it.
-                hurried = true;
+                urgent = true;
                 waiting.add(done);
                 start();
             }
@@ -201,13 +201,13 @@ public final class Flusher {
     Promise<Void> nextFlush(Loop caller) {
         Promise<Void> done = caller.promise();
         loop.execute(() -> {
-            BookieException why = failure != null ? failure : full;
-            if (why != null) {
-                done.completeExceptionally(why);
+            BookieException reason = failure != null ? failure : diskFull;
+            if (reason != null) {
+                done.completeExceptionally(reason);
             } else {
-                patient.add(done);
+                passiveWaiters.add(done);
                 // The previous flush may have emptied the caches, in which case no flush is scheduled.
-                somethingToFlush();
+                scheduleFlush();
             }
         });
         return done;
@@ -219,8 +219,8 @@ public final class Flusher {
     }
 
     /** Returns whether the current flush is blocked by a full disk. Must be called on the flush loop. */
-    boolean waitsForRoom() {
-        return full != null;
+    boolean isBlockedByFullDisk() {
+        return diskFull != null;
     }
 
     /** Stops all writing, including that of a running flush. Must be called on the flush loop. */
@@ -240,49 +240,49 @@ public final class Flusher {
     }
 
     private void failWaiters(List<Promise<Void>> more) {
-        BookieException why = failure != null ? failure : full;
-        if (why != null) {
+        BookieException reason = failure != null ? failure : diskFull;
+        if (reason != null) {
             List<Promise<Void>> all = takeWaiting();
             all.addAll(more);
-            all.forEach(waiter -> waiter.completeExceptionally(why));
+            all.forEach(waiter -> waiter.completeExceptionally(reason));
         }
     }
 
     private void start() {
         if (running || failure != null) {
-            again = true;
+            rerunRequested = true;
             return;
         }
         running = true;
-        listening = false;
-        again = false;
-        pressed = false;
+        deletionCheckRunning = false;
+        rerunRequested = false;
+        spedUp = false;
         stopTimer();
         new Flush(takeWaiting(), journal == null ? null : journal.checkpoint()).rotate();
     }
 
     private List<Promise<Void>> takeWaiting() {
         List<Promise<Void>> all = new ArrayList<>(waiting);
-        all.addAll(patient);
+        all.addAll(passiveWaiters);
         waiting = new ArrayList<>();
-        patient = new ArrayList<>();
+        passiveWaiters = new ArrayList<>();
         return all;
     }
 
-    private void ended(Flush flush, @Nullable Throwable problem) {
+    private void onFlushEnded(Flush flush, @Nullable Throwable problem) {
         running = false;
-        full = null;
+        diskFull = null;
         metrics.blocked.set(0);
         if (problem != null) {
             stop(problem, flush.waiters);
             return;
         }
-        metrics.flush.record(loop.clock().nanos() - flush.begunNanos);
-        measureFiles();
-        if (again || !waiting.isEmpty()) {
+        metrics.flush.record(loop.clock().nanos() - flush.startNanos);
+        updateFileMetrics();
+        if (rerunRequested || !waiting.isEmpty()) {
             start();
         } else {
-            hurried = false;
+            urgent = false;
         }
         for (Promise<Void> waiter : flush.waiters) {
             waiter.complete(null);
@@ -306,7 +306,7 @@ public final class Flusher {
         onFailure.accept(failure);
     }
 
-    private void measureFiles() {
+    private void updateFileMetrics() {
         List<ListedFile> files = entryLog.files();
         metrics.files.set(files.size());
         metrics.fileBytes.set(files.stream().mapToLong(ListedFile::size).sum());
@@ -321,16 +321,16 @@ public final class Flusher {
         private final List<ListedFile> files = new ArrayList<>();
         private final List<FileContents> contents = new ArrayList<>();
 
-        private final long begunNanos = loop.clock().nanos();
-        private final long filledNanos = begunNanos - filling;
+        private final long startNanos = loop.clock().nanos();
+        private final long fillDurationNanos = startNanos - fillStartNanos;
 
         private int rotated;
         // Repeats the current step after a full disk. Null during steps that need no disk space.
-        private @Nullable Runnable repeat;
+        private @Nullable Runnable retryStep;
         // An upper bound for the disk space that the current step needs.
-        private long needed;
+        private long bytesNeeded;
         // The number of the file being written, or 0 if there is none.
-        private long writing;
+        private long currentFile;
         private @Nullable EntryLogWriter writer;
 
         Flush(List<Promise<Void>> waiters, CheckpointedLog.@Nullable Checkpoint checkpoint) {
@@ -348,14 +348,14 @@ public final class Flusher {
         }
 
         private void rotated(@Nullable WriteCache cache) {
-            if (isOver()) {
+            if (abortIfStopped()) {
                 return;
             }
             if (cache != null) {
                 caches.add(cache);
             }
             if (++rotated == shards.size()) {
-                begin(new WriteRateLimiter(loop.clock().nanos(), filledNanos / 4, bytes()));
+                begin(new WriteRateLimiter(loop.clock().nanos(), fillDurationNanos / 4, bytes()));
             }
         }
 
@@ -364,7 +364,7 @@ public final class Flusher {
             files.forEach(file -> delete(file.number()));
             files.clear();
             contents.clear();
-            writing = 0;
+            currentFile = 0;
             begin(new WriteRateLimiter(loop.clock().nanos(), 0, bytes()));
         }
 
@@ -372,13 +372,13 @@ public final class Flusher {
             try {
                 SortedCaches entries = new SortedCaches(caches, ledger -> index.filesOf(ledger) != null);
                 if (entries.isAtEnd()) {
-                    conclude();
+                    releaseCachesAndJournal();
                 } else {
                     nextFile(entries, rate);
                 }
             } catch (BookieException.Damaged damaged) {
                 // The index is damaged.
-                giveUp(damaged);
+                handleFailure(damaged);
             }
         }
 
@@ -387,17 +387,18 @@ public final class Flusher {
         }
 
         private void delete(long number) {
-            disk.delete(entryLog.path(number), loop).exceptionally(stays -> {
-                log.debug("cannot delete entry-log file {}; it will be deleted at the next start", number, stays);
+            disk.delete(entryLog.path(number), loop).exceptionally(deleteFailure -> {
+                log.debug(
+                        "cannot delete entry-log file {}; it will be deleted at the next start", number, deleteFailure);
                 return null;
             });
         }
 
         private void nextFile(SortedCaches from, WriteRateLimiter rate) {
-            repeat = this::startOver;
-            needed = bytes();
-            long number = entryLog.takeNumber();
-            writing = number;
+            retryStep = this::startOver;
+            bytesNeeded = bytes();
+            long number = entryLog.allocateNumber();
+            currentFile = number;
             then(EntryLogWriter.create(disk, entryLog.path(number), number, buffer, loop), created -> {
                 writer = created;
                 fill(created, from, rate);
@@ -405,22 +406,22 @@ public final class Flusher {
         }
 
         private void fill(EntryLogWriter to, SortedCaches from, WriteRateLimiter rate) {
-            if (isOver()) {
+            if (abortIfStopped()) {
                 return;
             }
-            int piece = hurried || pressed ? WriteRateLimiter.PIECE_BYTES_MAX : rate.pieceBytes();
-            while (to.waiting() < piece) {
+            int piece = urgent || spedUp ? WriteRateLimiter.PIECE_BYTES_MAX : rate.pieceBytes();
+            while (to.bufferedBytes() < piece) {
                 if (to.size() >= config.fileSizeMax().bytes() || from.isAtEnd()) {
                     long finishing = loop.clock().nanos();
                     then(to.finish(), finished -> {
                         measure(metrics.sync, finishing, to);
                         metrics.written.add(finished.listing().size());
                         writer = null;
-                        writing = 0;
+                        currentFile = 0;
                         files.add(finished.listing());
                         contents.add(finished.contents());
                         if (from.isAtEnd()) {
-                            list();
+                            addToManifest();
                         } else {
                             nextFile(from, rate);
                         }
@@ -429,10 +430,10 @@ public final class Flusher {
                 }
                 from.addTo(to);
             }
-            long begun = loop.clock().nanos();
+            long writeStartNanos = loop.clock().nanos();
             then(to.write(), written -> {
-                measure(metrics.write, begun, to);
-                long pause = pause(rate, to.size(), begun);
+                measure(metrics.write, writeStartNanos, to);
+                long pause = pause(rate, to.size(), writeStartNanos);
                 if (pause > 0) {
                     loop.schedule(pause, () -> fill(to, from, rate));
                 } else {
@@ -441,11 +442,11 @@ public final class Flusher {
             });
         }
 
-        private void measure(Timer timer, long begun, EntryLogWriter to) {
+        private void measure(Timer timer, long writeStartNanos, EntryLogWriter to) {
             long now = loop.clock().nanos();
-            timer.record(now - begun);
+            timer.record(now - writeStartNanos);
             metrics.slow.took(
-                    now - begun,
+                    now - writeStartNanos,
                     now,
                     () -> "a write to entry-log file %d, which now has %d bytes".formatted(to.number(), to.size()));
         }
@@ -456,20 +457,20 @@ public final class Flusher {
          */
         private long pause(WriteRateLimiter rate, long bytesOfFile, long writeBegun) {
             long now = loop.clock().nanos();
-            long asLong = now - writeBegun;
-            if (hurried) {
+            long writeNanos = now - writeBegun;
+            if (urgent) {
                 return 0;
-            } else if (pressed) {
-                return asLong;
+            } else if (spedUp) {
+                return writeNanos;
             }
             long moved =
                     bytesOfFile + files.stream().mapToLong(ListedFile::size).sum();
-            return Math.max(asLong, rate.pauseNanos(now, moved));
+            return Math.max(writeNanos, rate.pauseNanos(now, moved));
         }
 
-        private void list() {
-            repeat = this::list;
-            needed = MANIFEST_BYTES;
+        private void addToManifest() {
+            retryStep = this::addToManifest;
+            bytesNeeded = MANIFEST_BYTES;
             then(entryLog.list(files), listed -> publish());
         }
 
@@ -477,7 +478,7 @@ public final class Flusher {
          * Adds the files to the index. They are already in the manifest, so only this step is retried on a full disk.
          */
         private void publish() {
-            repeat = null;
+            retryStep = null;
             long publishing = loop.clock().nanos();
             try {
                 while (!contents.isEmpty()) {
@@ -486,39 +487,39 @@ public final class Flusher {
                 }
             } catch (BookieException.Damaged damaged) {
                 if (damaged.getCause() instanceof DiskFullException) {
-                    waitForRoom(null, this::publish);
+                    waitForSpace(null, this::publish);
                 } else {
-                    giveUp(damaged);
+                    handleFailure(damaged);
                 }
                 return;
             }
             metrics.publish.record(loop.clock().nanos() - publishing);
-            conclude();
+            releaseCachesAndJournal();
         }
 
-        private void conclude() {
+        private void releaseCachesAndJournal() {
             for (CacheShard shard : shards) {
                 shard.loop().execute(shard::flushed);
             }
             CompletionStage<Void> released =
                     checkpoint == null ? CompletableFuture.completedStage(null) : checkpoint.release(loop);
-            then(released, done -> ended(this, null));
+            then(released, done -> onFlushEnded(this, null));
         }
 
         private <T> void then(CompletionStage<T> stage, Consumer<T> next) {
             Futures.whenDone(stage.toCompletableFuture(), loop, (value, problem) -> {
-                if (isOver()) {
+                if (abortIfStopped()) {
                     return;
                 }
                 if (problem != null) {
-                    giveUp(problem);
+                    handleFailure(problem);
                     return;
                 }
                 try {
                     next.accept(value);
                 } catch (BookieException.Damaged damaged) {
                     // The index is damaged.
-                    giveUp(damaged);
+                    handleFailure(damaged);
                 }
             });
         }
@@ -527,74 +528,75 @@ public final class Flusher {
          * Abandons this flush if the flusher has been closed or has failed, and returns whether it has. As after a
          * crash, the next start cleans up.
          */
-        private boolean isOver() {
+        private boolean abortIfStopped() {
             if (failure != null) {
-                dropFile();
+                abandonFile();
                 failWaiters(waiters);
             }
             return failure != null;
         }
 
-        private void giveUp(Throwable problem) {
-            Runnable retry = repeat;
+        private void handleFailure(Throwable problem) {
+            Runnable retry = retryStep;
             if (retry == null) {
-                dropFile();
-                ended(this, problem);
+                abandonFile();
+                onFlushEnded(this, problem);
                 return;
             }
-            Futures.whenDone(entryLog.room(), loop, (room, unknown) -> {
-                if (isOver()) {
+            Futures.whenDone(entryLog.freeSpace(), loop, (freeBytes, unknown) -> {
+                if (abortIfStopped()) {
                     return;
                 }
                 if (writer != null) {
                     // Deleting the partial file frees space, which a restart may need.
                     delete(writer.number());
                 }
-                dropFile();
+                abandonFile();
                 // Check the exception type first, because space may have been freed since. The free space is the
                 // fallback for errors that are not recognized as a full disk.
-                if (Futures.cause(problem) instanceof DiskFullException || (room != null && room < needed)) {
-                    waitForRoom(room, retry);
+                if (Futures.cause(problem) instanceof DiskFullException
+                        || (freeBytes != null && freeBytes < bytesNeeded)) {
+                    waitForSpace(freeBytes, retry);
                 } else if (canContinueOnOtherDisks(problem)) {
                     startOver();
                 } else {
-                    ended(this, problem);
+                    onFlushEnded(this, problem);
                 }
             });
         }
 
         /** Returns whether the failure was caused by a disk that the bookie can continue without. */
         private boolean canContinueOnOtherDisks(Throwable problem) {
-            return writing > 0
-                    ? entryLog.giveUpDisk(writing, problem)
+            return currentFile > 0
+                    ? entryLog.markDiskFailed(currentFile, problem)
                     : files.stream().anyMatch(file -> entryLog.isOnFailedDisk(file.number()));
         }
 
-        private void waitForRoom(@Nullable Long room, Runnable retry) {
-            if (full == null) {
-                full = new BookieException.Overloaded(
+        private void waitForSpace(@Nullable Long freeBytes, Runnable retry) {
+            if (diskFull == null) {
+                diskFull = new BookieException.Overloaded(
                         "the fullest disk of the entry logs and the index has %s bytes free, but a flush needs up to %s; free up space there, or raise its quota: until then entries stay in memory and in the journal"
-                                .formatted(room == null ? "too few" : room, needed));
+                                .formatted(freeBytes == null ? "too few" : freeBytes, bytesNeeded));
                 metrics.blocked.set(1);
-                log.warn("{}", full.getMessage());
+                log.warn("{}", diskFull.getMessage());
             }
             failWaiters(waiters);
             waiters.clear();
             loop.schedule(
-                    ROOM_RETRY,
-                    () -> Futures.whenDone(entryLog.room(), loop, (now, unknown) -> {
-                        if (isOver()) {
+                    DISK_FULL_RETRY_NANOS,
+                    () -> Futures.whenDone(entryLog.freeSpace(), loop, (now, unknown) -> {
+                        if (abortIfStopped()) {
                             return;
                         }
-                        if (now != null && now < needed) {
-                            waitForRoom(now, retry);
+                        if (now != null && now < bytesNeeded) {
+                            waitForSpace(now, retry);
                         } else {
                             retry.run();
                         }
                     }));
         }
 
-        private void dropFile() {
+        private void abandonFile() {
             if (writer != null) {
                 writer.abandon();
                 writer = null;

@@ -19,17 +19,17 @@ import org.slf4j.LoggerFactory;
  */
 final class LossSearch {
     private static final Logger LOG = LoggerFactory.getLogger(LossSearch.class);
-    private static final int PAGE = 1000;
+    private static final int PAGE_LEDGERS = 1000;
     // The pause after each reported ledger, which limits the rate of repair requests.
-    private static final Duration PAUSE = Duration.ofMillis(5);
+    private static final Duration REPORT_INTERVAL = Duration.ofMillis(5);
 
     private final Loop loop;
     private final EntryLog entryLog;
-    private final EntryReader index;
-    private final LongConsumer damaged;
+    private final EntryReader reader;
+    private final LongConsumer onDamaged;
 
     // Unreadable files whose ledgers have not been searched for yet.
-    private final TreeSet<Long> found = new TreeSet<>();
+    private final TreeSet<Long> unreadableFiles = new TreeSet<>();
     private boolean searching;
     private boolean closed;
 
@@ -38,11 +38,11 @@ final class LossSearch {
      *
      * @param onDamaged called on the flush loop for each affected ledger, possibly several times
      */
-    LossSearch(Loop loop, EntryLog entryLog, EntryReader index, LongConsumer damaged) {
+    LossSearch(Loop loop, EntryLog entryLog, EntryReader reader, LongConsumer onDamaged) {
         this.loop = loop;
         this.entryLog = entryLog;
-        this.index = index;
-        this.damaged = damaged;
+        this.reader = reader;
+        this.onDamaged = onDamaged;
     }
 
     void close() {
@@ -50,75 +50,78 @@ final class LossSearch {
     }
 
     /** Checks the files on all failed disks. A disk that rejects writes may still be readable. */
-    void lookAtFailedDisks() {
-        look(entryLog.files().stream()
+    void checkFailedDisks() {
+        checkFiles(entryLog.files().stream()
                 .map(ListedFile::number)
                 .filter(entryLog::isOnFailedDisk)
                 .toList());
     }
 
     /** Checks which of {@code files} are unreadable, and reports the ledgers that have entries in them. */
-    void look(List<Long> files) {
-        look(files, 0);
+    void checkFiles(List<Long> files) {
+        checkFiles(files, 0);
     }
 
-    private void look(List<Long> files, int at) {
+    private void checkFiles(List<Long> files, int at) {
         if (at == files.size() || closed) {
             search();
             return;
         }
-        Futures.whenDone(entryLog.isReadable(files.get(at)), loop, (readable, never) -> {
+        Futures.whenDone(entryLog.isReadable(files.get(at)), loop, (readable, ignored) -> {
             if (Boolean.FALSE.equals(readable)) {
-                found.add(files.get(at));
+                unreadableFiles.add(files.get(at));
             }
-            loop.execute(() -> look(files, at + 1));
+            loop.execute(() -> checkFiles(files, at + 1));
         });
     }
 
     private void search() {
-        if (!searching && !closed && !found.isEmpty()) {
+        if (!searching && !closed && !unreadableFiles.isEmpty()) {
             searching = true;
-            Set<Long> files = new TreeSet<>(found);
-            found.clear();
-            page(files, -1, 0);
+            Set<Long> files = new TreeSet<>(unreadableFiles);
+            unreadableFiles.clear();
+            searchPage(files, -1, 0);
         }
     }
 
-    private void page(Set<Long> files, long after, int before) {
-        Futures.whenDone(index.ledgers(after, PAGE, note -> true, loop), loop, (ids, failure) -> {
+    private void searchPage(Set<Long> files, long after, int reportedSoFar) {
+        Futures.whenDone(reader.ledgers(after, PAGE_LEDGERS, note -> true, loop), loop, (ids, failure) -> {
             if (ids == null || ids.length == 0) {
-                ended(files, before, failure);
+                finishSearch(files, reportedSoFar, failure);
                 return;
             }
-            Futures.whenDone(index.ledgersIn(files, ids, loop), loop, (concerned, problem) -> {
-                if (concerned == null) {
-                    ended(files, before, problem);
+            Futures.whenDone(reader.ledgersIn(files, ids, loop), loop, (affected, problem) -> {
+                if (affected == null) {
+                    finishSearch(files, reportedSoFar, problem);
                 } else {
-                    tell(concerned, 0, () -> page(files, ids[ids.length - 1], before + concerned.length));
+                    report(affected, 0, () -> searchPage(files, ids[ids.length - 1], reportedSoFar + affected.length));
                 }
             });
         });
     }
 
-    private void tell(long[] ledgers, int at, Runnable then) {
+    private void report(long[] ledgers, int at, Runnable then) {
         if (closed) {
             return;
         }
         if (at == ledgers.length) {
             then.run();
         } else {
-            damaged.accept(ledgers[at]);
-            loop.schedule(PAUSE.toNanos(), () -> tell(ledgers, at + 1, then));
+            onDamaged.accept(ledgers[at]);
+            loop.schedule(REPORT_INTERVAL.toNanos(), () -> report(ledgers, at + 1, then));
         }
     }
 
-    private void ended(Set<Long> files, int ledgers, @Nullable Throwable failure) {
+    private void finishSearch(Set<Long> files, int ledgers, @Nullable Throwable failure) {
         searching = false;
         if (closed) {
             return;
         }
         if (failure != null) {
-            LOG.warn("cannot determine from the index which ledgers were in the lost files {}: {}", files, failure.getMessage());
+            LOG.warn(
+                    "cannot determine from the index which ledgers were in the lost files {}: {}",
+                    files,
+                    failure.getMessage());
         } else if (ledgers > 0) {
             LOG.error(
                     "{} ledgers have entries in {} files that cannot be read; requesting their re-replication",

@@ -57,7 +57,7 @@ final class ReadCache {
         }
         while (bytes + block.size() > bytesMax) {
             FetchedBlock oldest = queue.remove();
-            if (oldest.takeUsed()) {
+            if (oldest.getAndClearUsed()) {
                 queue.add(oldest);
             } else {
                 drop(oldest);
@@ -74,7 +74,7 @@ final class ReadCache {
     }
 
     /** Evicts the blocks that contain an old copy of an entry that has been rewritten. */
-    void rewritten(long ledgerId, long entryId) {
+    void invalidateEntry(long ledgerId, long entryId) {
         List<FetchedBlock> blocks = ledgers.isEmpty() ? null : ledgers.get(ledgerId);
         if (blocks != null) {
             for (FetchedBlock block : List.copyOf(blocks)) {
@@ -86,7 +86,7 @@ final class ReadCache {
         }
     }
 
-    void forget(long ledgerId) {
+    void invalidateLedger(long ledgerId) {
         List<FetchedBlock> blocks = ledgers.get(ledgerId);
         if (blocks != null) {
             for (FetchedBlock block : List.copyOf(blocks)) {

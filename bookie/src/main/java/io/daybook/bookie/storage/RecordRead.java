@@ -23,26 +23,26 @@ import org.jspecify.annotations.Nullable;
 final class RecordRead {
     // A slice smaller than this is cheaper to copy than to share.
     private static final int COPIED_RECORD_BYTES = 4096;
-    private static final int OWN_BYTES = 64 << 10;
+    private static final int COPY_BUFFER_BYTES = 64 << 10;
     // The maximum number of slices in one response.
     private static final int PARTS_MAX = 1024;
     // A response shares a block only if it uses at least 1/8 of it.
-    private static final int SHARED_FROM = 8;
+    private static final int SHARE_RATIO_MAX = 8;
 
     private final CacheShard shard;
     private final ByteBufAllocator buffers;
-    private final Wanted wanted;
+    private final Request request;
     private final Promise<StoredRecords> result;
     private final List<ByteBuf> parts = new ArrayList<>();
 
     // The buffer that copied records are appended to. It is not in parts yet.
-    private @Nullable ByteBuf own;
+    private @Nullable ByteBuf copyBuffer;
     private long next;
     private int count;
     private long bytes;
     private boolean full;
     // The number of bytes that are shared with the current block.
-    private int shared;
+    private int sharedBytes;
 
     /**
      * The parameters of a read.
@@ -50,39 +50,39 @@ final class RecordRead {
      * @param headBytes the per-entry overhead in the response, which counts towards {@code bytesMax}
      * @param ahead whether to read ahead for a sequential reader, which helps clients that request one batch at a time
      */
-    record Wanted(long ledgerId, long first, int stride, int countMax, long bytesMax, int headBytes, boolean ahead) {}
+    record Request(long ledgerId, long first, int stride, int countMax, long bytesMax, int headBytes, boolean ahead) {}
 
-    RecordRead(CacheShard shard, ByteBufAllocator buffers, Wanted wanted, Promise<StoredRecords> result) {
+    RecordRead(CacheShard shard, ByteBufAllocator buffers, Request request, Promise<StoredRecords> result) {
         this.shard = shard;
         this.buffers = buffers;
-        this.wanted = wanted;
+        this.request = request;
         this.result = result;
-        this.next = wanted.first;
+        this.next = request.first;
     }
 
     void resume() {
         while (wantsMore()) {
-            if (shard.giveWritten(wanted.ledgerId, next, this)) {
+            if (shard.readFromWriteCache(request.ledgerId, next, this)) {
                 continue;
             }
-            FetchedBlock block = shard.block(wanted.ledgerId, next, wanted.ahead);
+            FetchedBlock block = shard.block(request.ledgerId, next, request.ahead);
             if (block == null) {
                 fetch();
                 return;
             }
-            take(block, shard.lastUnwritten(wanted.ledgerId, next));
+            addFromBlock(block, shard.lastBeforeCached(request.ledgerId, next));
         }
         finish();
     }
 
     private boolean wantsMore() {
-        return !full && next >= 0 && count < wanted.countMax && (count == 0 || bytes < wanted.bytesMax);
+        return !full && next >= 0 && count < request.countMax && (count == 0 || bytes < request.bytesMax);
     }
 
     private void fetch() {
-        long steps = wanted.countMax - count - 1L;
-        long last = steps > (Long.MAX_VALUE - next) / wanted.stride ? Long.MAX_VALUE : next + steps * wanted.stride;
-        shard.fetchRecords(wanted.ledgerId, next, last, wanted.bytesMax - bytes, wanted.ahead, this::fetched);
+        long steps = request.countMax - count - 1L;
+        long last = steps > (Long.MAX_VALUE - next) / request.stride ? Long.MAX_VALUE : next + steps * request.stride;
+        shard.fetchRecords(request.ledgerId, next, last, request.bytesMax - bytes, request.ahead, this::fetched);
     }
 
     private void fetched(
@@ -91,14 +91,14 @@ final class RecordRead {
             @Nullable ReadOutcome outcome,
             @Nullable BookieException failure) {
         if (block != null) {
-            take(block, current ? Math.max(next, shard.lastUnwritten(wanted.ledgerId, next)) : next);
+            addFromBlock(block, current ? Math.max(next, shard.lastBeforeCached(request.ledgerId, next)) : next);
             resume();
         } else if (count > 0 || outcome instanceof ReadOutcome.Missing) {
             // Return the entries so far. The client's next request encounters the bad entry.
             finish();
         } else if (outcome instanceof ReadOutcome.Damaged damaged) {
             result.completeExceptionally(new BookieException.Damaged(
-                    "entry %d of ledger %d cannot be read: %s".formatted(next, wanted.ledgerId, damaged.reason()),
+                    "entry %d of ledger %d cannot be read: %s".formatted(next, request.ledgerId, damaged.reason()),
                     null));
         } else if (failure != null) {
             result.completeExceptionally(failure);
@@ -107,32 +107,32 @@ final class RecordRead {
 
     /** Counts an entry of {@code length} bytes and advances to the next id. Returns false if the entry does not fit. */
     private boolean accept(int length) {
-        long size = (long) wanted.headBytes + length;
-        if (count > 0 && bytes + size > wanted.bytesMax) {
+        long size = (long) request.headBytes + length;
+        if (count > 0 && bytes + size > request.bytesMax) {
             full = true;
             return false;
         }
         bytes += size;
         count++;
         // An overflow makes the id negative, which ends the read.
-        next += wanted.stride;
+        next += request.stride;
         return true;
     }
 
     /** Adds a copy of an entry from a write cache. Borrows {@code chunk}. */
-    void give(ByteBuf chunk, int index, int length) {
+    void addCopy(ByteBuf chunk, int index, int length) {
         long id = next;
         if (accept(length)) {
-            ByteBuf out = room(Records.HEADER_BYTES + length);
-            Records.writeHead(out, wanted.ledgerId, id, length);
+            ByteBuf out = copyBufferFor(Records.HEADER_BYTES + length);
+            Records.writeHead(out, request.ledgerId, id, length);
             out.writeBytes(chunk, index, length);
         }
     }
 
     /** Adds entries from {@code block}, which contains the next entry, up to at most entry {@code last}. */
-    private void take(FetchedBlock block, long last) {
+    private void addFromBlock(FetchedBlock block, long last) {
         int partsBefore = parts.size();
-        shared = 0;
+        sharedBytes = 0;
         int at = block.indexOf(next);
         // The position of the first record of the current slice.
         int from = at;
@@ -140,63 +140,63 @@ final class RecordRead {
         int end = at;
         while (next <= last && at >= 0 && wantsMore() && accept(block.length(at))) {
             if (at != end || (end > from && !block.adjacent(end - 1))) {
-                pass(block, from, end - 1);
+                addSlice(block, from, end - 1);
                 from = at;
             }
             end = at + 1;
-            at = wanted.stride == 1 ? block.after(at, next) : block.indexOf(next);
+            at = request.stride == 1 ? block.after(at, next) : block.indexOf(next);
         }
         if (end > from) {
-            pass(block, from, end - 1);
+            addSlice(block, from, end - 1);
         }
-        if (shared > 0 && shared < block.bytes().capacity() / SHARED_FROM) {
+        if (sharedBytes > 0 && sharedBytes < block.bytes().capacity() / SHARE_RATIO_MAX) {
             copyParts(partsBefore);
         }
     }
 
     /** Replaces the parts from index {@code from} on with copies, so that they no longer pin a block. */
     private void copyParts(int from) {
-        endOwn();
+        finishCopyBuffer();
         List<ByteBuf> last = parts.subList(from, parts.size());
         List<ByteBuf> copied = List.copyOf(last);
         last.clear();
         for (ByteBuf part : copied) {
-            room(part.readableBytes()).writeBytes(part);
+            copyBufferFor(part.readableBytes()).writeBytes(part);
             part.release();
         }
     }
 
-    private void pass(FetchedBlock block, int from, int to) {
+    private void addSlice(FetchedBlock block, int from, int to) {
         int start = block.recordStart(from);
         int size = block.recordEnd(to) - start;
         if (size < COPIED_RECORD_BYTES || parts.size() >= PARTS_MAX) {
-            room(size).writeBytes(block.bytes(), start, size);
+            copyBufferFor(size).writeBytes(block.bytes(), start, size);
         } else {
-            endOwn();
+            finishCopyBuffer();
             parts.add(block.bytes().retainedSlice(start, size));
-            shared += size;
+            sharedBytes += size;
         }
     }
 
-    private ByteBuf room(int size) {
-        ByteBuf current = own;
+    private ByteBuf copyBufferFor(int size) {
+        ByteBuf current = copyBuffer;
         if (current == null || current.writableBytes() < size) {
-            endOwn();
-            current = buffers.buffer(Math.max(size, count == 1 ? COPIED_RECORD_BYTES : OWN_BYTES));
-            own = current;
+            finishCopyBuffer();
+            current = buffers.buffer(Math.max(size, count == 1 ? COPIED_RECORD_BYTES : COPY_BUFFER_BYTES));
+            copyBuffer = current;
         }
         return current;
     }
 
-    private void endOwn() {
-        if (own != null) {
-            parts.add(own);
-            own = null;
+    private void finishCopyBuffer() {
+        if (copyBuffer != null) {
+            parts.add(copyBuffer);
+            copyBuffer = null;
         }
     }
 
     private void finish() {
-        endOwn();
+        finishCopyBuffer();
         if (parts.isEmpty()) {
             result.complete(StoredRecords.NONE);
             return;

@@ -28,27 +28,27 @@ import org.slf4j.LoggerFactory;
 final class Scrub {
     private static final Logger log = LoggerFactory.getLogger(Scrub.class);
     private static final Duration PERIOD = Duration.ofDays(7);
-    private static final long BYTES_MIN = 1 << 20;
+    private static final long BYTES_PER_SECOND_MIN = 1 << 20;
     // The delay before the first pass and between passes.
-    private static final Duration REST = Duration.ofHours(1);
+    private static final Duration PASS_INTERVAL = Duration.ofHours(1);
 
-    private static final Duration RETRY = Duration.ofSeconds(10);
+    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(10);
 
     private final Loop loop;
     private final EntryLog entryLog;
     private final EntryIndex index;
     // Returns the reader for a ledger.
     private final LongFunction<EntryReader> readers;
-    private final LongConsumer damaged;
+    private final LongConsumer onDamaged;
     private final LossSearch losses;
 
     /** Ledgers with a failed read that is being repeated. */
     private final Set<Long> rechecking = new TreeSet<>();
 
     // The number of the file that is being read, or was read last.
-    private long at;
+    private long currentFile;
     // The read rate for the current file.
-    private double rate = BYTES_MIN;
+    private double bytesPerSecond = BYTES_PER_SECOND_MIN;
     private boolean closed;
 
     /**
@@ -62,13 +62,13 @@ final class Scrub {
             EntryLog entryLog,
             EntryIndex index,
             LongFunction<EntryReader> readers,
-            LongConsumer damaged,
+            LongConsumer onDamaged,
             LossSearch losses) {
         this.loop = loop;
         this.entryLog = entryLog;
         this.index = index;
         this.readers = readers;
-        this.damaged = damaged;
+        this.onDamaged = onDamaged;
         this.losses = losses;
     }
 
@@ -76,13 +76,14 @@ final class Scrub {
     void start() {
         List<ListedFile> files = entryLog.files();
         if (!files.isEmpty()) {
-            at = files.get((int) (loop.clock().millis() % files.size())).number() - 1;
+            currentFile =
+                    files.get((int) (loop.clock().millis() % files.size())).number() - 1;
         }
-        rest();
+        scheduleNextPass();
     }
 
-    private void rest() {
-        loop.schedule(REST.toNanos(), this::next);
+    private void scheduleNextPass() {
+        loop.schedule(PASS_INTERVAL.toNanos(), this::nextFile);
     }
 
     void close() {
@@ -98,7 +99,7 @@ final class Scrub {
             return;
         }
         loop.schedule(
-                RETRY.toNanos(),
+                RETRY_BACKOFF.toNanos(),
                 () -> verify(ledgerId, entry, 1, false, damage -> {
                     rechecking.remove(ledgerId);
                     if (damage != null) {
@@ -107,28 +108,30 @@ final class Scrub {
                 }));
     }
 
-    private void next() {
+    private void nextFile() {
         if (closed) {
             return;
         }
         List<ListedFile> files = entryLog.files();
-        double all = files.stream().mapToLong(ListedFile::size).sum();
-        rate = Math.max(BYTES_MIN, all / PERIOD.toSeconds());
-        ListedFile file =
-                files.stream().filter(each -> each.number() > at).findFirst().orElse(null);
+        double totalBytes = files.stream().mapToLong(ListedFile::size).sum();
+        bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, totalBytes / PERIOD.toSeconds());
+        ListedFile file = files.stream()
+                .filter(each -> each.number() > currentFile)
+                .findFirst()
+                .orElse(null);
         if (file == null) {
-            at = 0;
-            rest();
+            currentFile = 0;
+            scheduleNextPass();
             return;
         }
-        at = file.number();
+        currentFile = file.number();
         Futures.whenDone(entryLog.contents(file).toCompletableFuture(), loop, (contents, failure) -> {
             if (contents == null || !contents.complete()) {
-                loop.schedule(RETRY.toNanos(), () -> losses.look(List.of(file.number())));
+                loop.schedule(RETRY_BACKOFF.toNanos(), () -> losses.checkFiles(List.of(file.number())));
             }
             if (contents == null) {
                 log.warn("cannot scrub entry-log file {}: {}", file.number(), String.valueOf(failure));
-                loop.execute(this::next);
+                loop.execute(this::nextFile);
             } else {
                 read(contents.runs(), 0);
             }
@@ -146,7 +149,7 @@ final class Scrub {
         }
         if (from == runs.size()) {
             // Use a new task, because thousands of files with nothing to read would overflow the stack.
-            loop.execute(this::next);
+            loop.execute(this::nextFile);
             return;
         }
         int following = to;
@@ -181,7 +184,7 @@ final class Scrub {
      * Reads the block that contains an entry, and passes a description of its damage, or null, to {@code callback}. If
      * {@code mayRetry} is set, a failed read is repeated, because it may be due to a lack of descriptors or memory.
      */
-    private void verify(long ledgerId, long entry, long bytes, boolean mayRetry, Consumer<@Nullable String> verdict) {
+    private void verify(long ledgerId, long entry, long bytes, boolean mayRetry, Consumer<@Nullable String> callback) {
         readers.apply(ledgerId).fetch(ledgerId, entry, entry, bytes, loop, fetched -> {
             if (fetched.block() != null) {
                 fetched.block().release();
@@ -190,9 +193,9 @@ final class Scrub {
                 return;
             }
             if (fetched.damage() != null && mayRetry) {
-                loop.schedule(RETRY.toNanos(), () -> verify(ledgerId, entry, bytes, false, verdict));
+                loop.schedule(RETRY_BACKOFF.toNanos(), () -> verify(ledgerId, entry, bytes, false, callback));
             } else {
-                loop.schedule((long) (bytes / rate * 1e9), () -> verdict.accept(fetched.damage()));
+                loop.schedule((long) (bytes / bytesPerSecond * 1e9), () -> callback.accept(fetched.damage()));
             }
         });
     }
@@ -201,6 +204,6 @@ final class Scrub {
         TreeSet<Long> ledgers = new TreeSet<>();
         block.forEach(run -> ledgers.add(run.ledgerId()));
         log.error("entries of ledgers {} are damaged on disk: {}", ledgers, damage);
-        ledgers.forEach(damaged::accept);
+        ledgers.forEach(onDamaged::accept);
     }
 }

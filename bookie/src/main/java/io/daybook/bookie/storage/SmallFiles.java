@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * Belongs to the flush loop.
  */
 final class SmallFiles {
-    private static final long SIZE_MAX = 16 << 20;
-    private static final int WORTH_MERGING = 16;
+    private static final long SMALL_FILE_BYTES = 16 << 20;
+    private static final int MERGE_THRESHOLD_FILES = 16;
 
-    private final ArrayDeque<ListedFile> waiting = new ArrayDeque<>();
+    private final ArrayDeque<ListedFile> candidates = new ArrayDeque<>();
     // The number of small files that remained when merging last proved ineffective.
     private int unmergeable;
     // The newest file number at the previous call of next, or -1 at the start of a round.
     private long newest;
     // The number of files selected since a flush last created a small file.
-    private int taken;
+    private int selected;
 
     /** Starts a round. {@code alive} are the files that compaction has not selected for their dead data. */
     void begin(List<ListedFile> alive) {
@@ -34,41 +34,41 @@ final class SmallFiles {
         stop();
         newest = -1;
         // Allow for one new small file, because the first flush may have been due anyway.
-        taken = 2;
+        selected = 2;
         unmergeable = Math.min(unmergeable, small.size());
-        if (small.size() >= unmergeable + WORTH_MERGING) {
-            waiting.addAll(small);
+        if (small.size() >= unmergeable + MERGE_THRESHOLD_FILES) {
+            candidates.addAll(small);
         }
     }
 
     /** Returns the next file to merge, or null. {@code listed} are all current files in ascending order. */
     @Nullable
     ListedFile next(List<ListedFile> listed) {
-        if (waiting.isEmpty()) {
+        if (candidates.isEmpty()) {
             return null;
         }
-        long made = newest < 0
+        long created = newest < 0
                 ? 0
                 : listed.stream()
                         .filter(file -> file.number() > newest && isSmall(file))
                         .count();
-        if (2 * made > taken) {
+        if (2 * created > selected) {
             // The next round lowers this to the actual number of small files.
             unmergeable = Integer.MAX_VALUE;
             stop();
             return null;
         }
         newest = listed.get(listed.size() - 1).number();
-        taken = made > 0 ? 1 : taken + 1;
-        return waiting.remove();
+        selected = created > 0 ? 1 : selected + 1;
+        return candidates.remove();
     }
 
     /** Selects no more files in this round. */
     void stop() {
-        waiting.clear();
+        candidates.clear();
     }
 
     private static boolean isSmall(ListedFile file) {
-        return file.size() < SIZE_MAX;
+        return file.size() < SMALL_FILE_BYTES;
     }
 }

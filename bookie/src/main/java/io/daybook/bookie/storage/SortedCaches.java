@@ -19,21 +19,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class SortedCaches {
     /** The number of records that are prefetched into the CPU cache together. */
-    private static final int TOUCHED = 16;
+    private static final int PREFETCH_RECORDS = 16;
 
     // The bytes prefetched per record. The hardware prefetcher handles the rest.
-    private static final int TOUCHED_BYTES = 2048;
-    private static final int CACHE_LINE = 64;
+    private static final int PREFETCH_BYTES = 2048;
+    private static final int CACHE_LINE_BYTES = 64;
 
     private final List<Source> sources = new ArrayList<>();
 
-    private int at;
+    private int sourceIndex;
     // The number of upcoming entries that have already been prefetched.
-    private int ahead;
+    private int prefetched;
     // Accumulates the prefetched bytes, so that the JIT compiler cannot remove the loads.
-    private long touched;
+    private long prefetchSink;
     // Positioned at the next entry, or null if the ledger's note comes next.
-    private EntryTable.@Nullable Walk walk;
+    private EntryTable.@Nullable Cursor cursor;
 
     private record Source(long ledgerId, WriteCache cache, CachedLedger ledger) {}
 
@@ -55,17 +55,17 @@ final class SortedCaches {
     }
 
     boolean isAtEnd() {
-        return at >= sources.size();
+        return sourceIndex >= sources.size();
     }
 
     /** Adds the next item to a file: either a note, or as many adjacent entries as fit into the current block. */
     void addTo(EntryLogWriter writer) {
-        Source source = sources.get(at);
-        EntryTable.Walk entries = walk;
+        Source source = sources.get(sourceIndex);
+        EntryTable.Cursor entries = cursor;
         if (entries == null) {
             writer.add(source.ledger().note());
-            entries = source.ledger().new Walk();
-            ahead = 0;
+            entries = source.ledger().new Cursor();
+            prefetched = 0;
             resume(entries, entries.next());
         } else {
             resume(entries, addEntries(source, entries, writer));
@@ -76,38 +76,38 @@ final class SortedCaches {
      * Prefetches the next few records, which are scattered in memory. Loading them in a tight loop lets the CPU overlap
      * the cache misses, instead of stalling once per copy.
      */
-    private void touch(Source source, EntryTable.Walk entries) {
-        ahead = TOUCHED - 1;
+    private void prefetch(Source source, EntryTable.Cursor entries) {
+        prefetched = PREFETCH_RECORDS - 1;
         long sum = 0;
-        for (int i = 0; i < TOUCHED; i++) {
-            long place = entries.placeAhead(i);
-            if (place >= 0) {
-                ByteBuf chunk = source.cache().chunk(place);
-                int start = WriteCache.index(place);
-                int end = start + Math.min(EntryLogFormat.recordLength(chunk, start), TOUCHED_BYTES);
-                for (int line = start; line < end; line += CACHE_LINE) {
+        for (int i = 0; i < PREFETCH_RECORDS; i++) {
+            long location = entries.locationAhead(i);
+            if (location >= 0) {
+                ByteBuf chunk = source.cache().chunk(location);
+                int start = WriteCache.index(location);
+                int end = start + Math.min(EntryLogFormat.recordLength(chunk, start), PREFETCH_BYTES);
+                for (int line = start; line < end; line += CACHE_LINE_BYTES) {
                     sum += chunk.getByte(line);
                 }
             }
         }
-        touched += sum;
+        prefetchSink += sum;
     }
 
     /** Copies adjacent entries, and returns whether the ledger has more entries. */
-    private boolean addEntries(Source source, EntryTable.Walk entries, EntryLogWriter writer) {
-        long first = entries.place();
-        if (ahead-- == 0) {
-            touch(source, entries);
+    private boolean addEntries(Source source, EntryTable.Cursor entries, EntryLogWriter writer) {
+        long first = entries.location();
+        if (prefetched-- == 0) {
+            prefetch(source, entries);
         }
         ByteBuf chunk = source.cache().chunk(first);
         int start = WriteCache.index(first);
         int bytes = EntryLogFormat.RECORD_HEADER_BYTES + EntryLogFormat.recordLength(chunk, start);
-        int room = writer.begin(bytes);
+        int capacity = writer.begin(bytes);
         writer.addRecord(source.ledgerId(), entries.id(), bytes);
         boolean more = entries.next();
-        while (more && entries.place() == first + bytes) {
+        while (more && entries.location() == first + bytes) {
             int record = EntryLogFormat.RECORD_HEADER_BYTES + EntryLogFormat.recordLength(chunk, start + bytes);
-            if (bytes + record > room) {
+            if (bytes + record > capacity) {
                 break;
             }
             writer.addRecord(source.ledgerId(), entries.id(), record);
@@ -118,12 +118,12 @@ final class SortedCaches {
         return more;
     }
 
-    private void resume(EntryTable.Walk entries, boolean more) {
+    private void resume(EntryTable.Cursor entries, boolean more) {
         if (more) {
-            walk = entries;
+            cursor = entries;
         } else {
-            walk = null;
-            at++;
+            cursor = null;
+            sourceIndex++;
         }
     }
 }

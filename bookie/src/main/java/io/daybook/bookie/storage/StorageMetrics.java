@@ -51,9 +51,9 @@ final class StorageMetrics {
         final Gauge writeBytes;
         final Gauge readBytes;
         final Counter refused;
-        final Counter foundWritten;
-        final Counter foundRead;
-        final Counter notFound;
+        final Counter writeCacheHits;
+        final Counter readCacheHits;
+        final Counter misses;
         final Counter copied;
 
         private Caches(Metrics metrics, long writeBytesMax) {
@@ -61,9 +61,9 @@ final class StorageMetrics {
             metrics.gauge("daybook.cache.write.max.bytes").set(writeBytesMax);
             readBytes = metrics.gauge("daybook.cache.read.bytes");
             refused = metrics.counter("daybook.cache.write.refused.entries");
-            foundWritten = metrics.counter("daybook.cache.lookups", "found", "write-cache");
-            foundRead = metrics.counter("daybook.cache.lookups", "found", "read-cache");
-            notFound = metrics.counter("daybook.cache.lookups", "found", "no");
+            writeCacheHits = metrics.counter("daybook.cache.lookups", "found", "write-cache");
+            readCacheHits = metrics.counter("daybook.cache.lookups", "found", "read-cache");
+            misses = metrics.counter("daybook.cache.lookups", "found", "no");
             copied = metrics.counter("daybook.compaction.copied.bytes");
         }
     }

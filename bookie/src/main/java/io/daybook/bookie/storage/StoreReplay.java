@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreReplay {
     /** The number of bytes in flight to the owner loops above which the replay has to wait. */
-    private static final long UNDER_WAY_MAX = 8 << 20;
+    private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
     // The number of records passed to an owner loop in one task.
-    private static final int TOGETHER = 256;
+    private static final int BATCH_RECORDS = 256;
 
     private final TieredEntryStore store;
     private final Flusher flusher;
     private final Loop loop;
-    private final List<Feed> feeds = new ArrayList<>();
+    private final List<ShardQueue> queues = new ArrayList<>();
 
-    private long underWay;
+    private long inFlightBytes;
     // Completes when enough of the bytes in flight have been applied.
-    private @Nullable Promise<Void> room;
+    private @Nullable Promise<Void> capacityAvailable;
     private @Nullable Throwable failure;
 
     private record Item(Kind kind, long ledgerId, long entryId, ByteBuf payload) {
@@ -48,7 +48,7 @@ public final class StoreReplay {
         this.flusher = flusher;
         this.loop = loop;
         for (CacheShard shard : shards) {
-            feeds.add(new Feed(shard));
+            queues.add(new ShardQueue(shard));
         }
     }
 
@@ -60,26 +60,26 @@ public final class StoreReplay {
      */
     public @Nullable Promise<Void> record(Kind kind, long ledgerId, long entryId, ByteBuf payload) {
         Item item = new Item(kind, ledgerId, entryId, payload);
-        underWay += item.bytes();
-        Feed feed = feeds.get(store.shardIndex(ledgerId));
-        feed.next.add(item);
-        if (feed.next.size() == TOGETHER) {
-            feed.send();
+        inFlightBytes += item.bytes();
+        ShardQueue queue = queues.get(store.shardIndex(ledgerId));
+        queue.batch.add(item);
+        if (queue.batch.size() == BATCH_RECORDS) {
+            queue.send();
         }
-        if (failure == null && underWay <= UNDER_WAY_MAX) {
+        if (failure == null && inFlightBytes <= IN_FLIGHT_BYTES_MAX) {
             return null;
         }
-        feeds.forEach(Feed::send);
-        return whenLessThan();
+        queues.forEach(ShardQueue::send);
+        return awaitCapacity();
     }
 
-    private Promise<Void> whenLessThan() {
-        Promise<Void> asked = room == null ? loop.promise() : room;
+    private Promise<Void> awaitCapacity() {
+        Promise<Void> promise = capacityAvailable == null ? loop.promise() : capacityAvailable;
         if (failure != null) {
-            asked.completeExceptionally(failure);
+            promise.completeExceptionally(failure);
         }
-        room = asked;
-        return asked;
+        capacityAvailable = promise;
+        return promise;
     }
 
     /**
@@ -88,29 +88,29 @@ public final class StoreReplay {
      */
     public Promise<Void> finish(CheckpointedLog journal) {
         Promise<Void> done = loop.promise();
-        drained(journal, done);
+        finishWhenDrained(journal, done);
         return done;
     }
 
-    private void drained(CheckpointedLog journal, Promise<Void> done) {
+    private void finishWhenDrained(CheckpointedLog journal, Promise<Void> done) {
         if (failure != null) {
             done.completeExceptionally(failure);
-        } else if (underWay > 0) {
-            feeds.forEach(Feed::send);
-            room = loop.promise();
-            Futures.whenDone(room, loop, (less, problem) -> drained(journal, done));
+        } else if (inFlightBytes > 0) {
+            queues.forEach(ShardQueue::send);
+            capacityAvailable = loop.promise();
+            Futures.whenDone(capacityAvailable, loop, (ignored, problem) -> finishWhenDrained(journal, done));
         } else {
             store.setJournal(journal);
             done.follow(flusher.flush(loop));
         }
     }
 
-    private void taken(long bytes, @Nullable Throwable problem) {
-        underWay -= bytes;
+    private void onApplied(long bytes, @Nullable Throwable problem) {
+        inFlightBytes -= bytes;
         failure = failure == null ? problem : failure;
-        Promise<Void> waiter = room;
-        if (waiter != null && (failure != null || underWay <= UNDER_WAY_MAX / 2)) {
-            room = null;
+        Promise<Void> waiter = capacityAvailable;
+        if (waiter != null && (failure != null || inFlightBytes <= IN_FLIGHT_BYTES_MAX / 2)) {
+            capacityAvailable = null;
             if (failure != null) {
                 waiter.completeExceptionally(failure);
             } else {
@@ -120,30 +120,30 @@ public final class StoreReplay {
     }
 
     /** The ordered queue of records for one owner loop. It belongs to that loop, except for the unsent batch. */
-    private final class Feed {
+    private final class ShardQueue {
         private final CacheShard shard;
         // The unsent batch, which belongs to the replay loop.
-        private List<Item> next = new ArrayList<>(TOGETHER);
+        private List<Item> batch = new ArrayList<>(BATCH_RECORDS);
         private final ArrayDeque<Item> items = new ArrayDeque<>();
-        private boolean waits;
+        private boolean awaitingFlush;
         private @Nullable Throwable problem;
 
-        Feed(CacheShard shard) {
+        ShardQueue(CacheShard shard) {
             this.shard = shard;
         }
 
         /** Sends the current batch to the owner loop. Called on the replay loop. */
         void send() {
-            if (!next.isEmpty()) {
-                List<Item> sent = next;
-                next = new ArrayList<>(TOGETHER);
+            if (!batch.isEmpty()) {
+                List<Item> sent = batch;
+                batch = new ArrayList<>(BATCH_RECORDS);
                 shard.loop().execute(() -> add(sent));
             }
         }
 
         private void add(List<Item> sent) {
             items.addAll(sent);
-            if (!waits) {
+            if (!awaitingFlush) {
                 drain();
             }
         }
@@ -152,11 +152,11 @@ public final class StoreReplay {
             long bytes = 0;
             while (!items.isEmpty()) {
                 Item item = items.peek();
-                if (problem == null && !take(item)) {
-                    waits = true;
+                if (problem == null && !apply(item)) {
+                    awaitingFlush = true;
                     Futures.whenDone(flusher.flush(shard.loop()), shard.loop(), (flushed, failed) -> {
                         problem = failed;
-                        waits = false;
+                        awaitingFlush = false;
                         drain();
                     });
                     break;
@@ -166,11 +166,11 @@ public final class StoreReplay {
                 bytes += item.bytes();
             }
             long done = bytes;
-            Throwable met = problem;
-            loop.execute(() -> taken(done, met));
+            Throwable failureSoFar = problem;
+            loop.execute(() -> onApplied(done, failureSoFar));
         }
 
-        private boolean take(Item item) {
+        private boolean apply(Item item) {
             switch (item.kind()) {
                 case ENTRY -> {
                     return shard.put(item.ledgerId(), item.entryId(), item.payload());

@@ -107,8 +107,8 @@ public final class TieredEntryStore implements EntryStore {
                         readAhead,
                         metrics.caches(config.writeCache().bytes() / owners)))
                 .toList();
-        flusher.serve(shards);
-        entryLog.onNeededDisk(flusher::diskFailed);
+        flusher.setShards(shards);
+        entryLog.onRequiredDiskFailure(flusher::diskFailed);
         this.compaction = new Compaction(
                 loops.flush(), entryLog, index, flusher, shards, id -> shards.get(shardIndex(id)), readers, metrics);
     }
@@ -167,38 +167,44 @@ public final class TieredEntryStore implements EntryStore {
         return opened;
     }
 
-    
-
     /** Opens the store without exporting its metrics. */
-    public static Promise<TieredEntryStore> open(StorageConfig config, Disk disk, StoreLoops loops, EntryIndex index, ByteBufAllocator buffers, Consumer<BookieException.Stopped> onFailure, Loop caller) {
+    public static Promise<TieredEntryStore> open(
+            StorageConfig config,
+            Disk disk,
+            StoreLoops loops,
+            EntryIndex index,
+            ByteBufAllocator buffers,
+            Consumer<BookieException.Stopped> onFailure,
+            Loop caller) {
         return open(config, disk, loops, index, buffers, onFailure, caller, new Metrics());
     }
 
     private static CompletionStage<Void> bringUpToDate(EntryIndex index, EntryLog entryLog) {
         return index.outdated()
-                ? publishNews(index, entryLog)
-                : Compaction.dropRetired(entryLog, index).thenCompose(dropped -> publishNews(index, entryLog));
+                ? publishNewFiles(index, entryLog)
+                : Compaction.dropRetired(entryLog, index).thenCompose(dropped -> publishNewFiles(index, entryLog));
     }
 
-    private static CompletionStage<Void> publishNews(EntryIndex index, EntryLog entryLog) {
+    private static CompletionStage<Void> publishNewFiles(EntryIndex index, EntryLog entryLog) {
         List<ListedFile> listed = entryLog.files();
         long[] known = index.outdated() ? new long[0] : index.files();
-        boolean fits = known.length <= listed.size() && !entryLog.renamed() && !index.outdated();
-        for (int i = 0; i < known.length && fits; i++) {
-            fits = listed.get(i).number() == known[i];
+        boolean matches = known.length <= listed.size() && !entryLog.renamed() && !index.outdated();
+        for (int i = 0; i < known.length && matches; i++) {
+            matches = listed.get(i).number() == known[i];
         }
-        if (!fits) {
+        if (!matches) {
             log.warn("the index does not match the entry logs; rebuilding it from {} files", listed.size());
             index.clear();
         }
-        return publish(index, entryLog, listed.subList(fits ? known.length : 0, listed.size()));
+        return publish(index, entryLog, listed.subList(matches ? known.length : 0, listed.size()));
     }
 
     private static CompletionStage<Void> publish(EntryIndex index, EntryLog entryLog, List<ListedFile> files) {
         CompletionStage<Void> done = CompletableFuture.completedStage(null);
         for (ListedFile file : files) {
             done = done.thenCompose(before -> entryLog.contents(file))
-                    .thenCompose(contents -> noteLoss(contents, entryLog).thenRun(() -> index.publish(contents)));
+                    .thenCompose(contents ->
+                            markSuspectIfIncomplete(contents, entryLog).thenRun(() -> index.publish(contents)));
         }
         return done;
     }
@@ -207,7 +213,7 @@ public final class TieredEntryStore implements EntryStore {
      * Marks the store as suspect if a file is incomplete. This applies to old files too: the damage may be more recent
      * than the last handled loss, and only the previous index knew what the file held.
      */
-    private static CompletionStage<Void> noteLoss(FileContents contents, EntryLog entryLog) {
+    private static CompletionStage<Void> markSuspectIfIncomplete(FileContents contents, EntryLog entryLog) {
         if (contents.complete()) {
             return CompletableFuture.completedStage(null);
         }
@@ -250,7 +256,7 @@ public final class TieredEntryStore implements EntryStore {
     public Promise<Void> clearSuspect(Loop caller) {
         Promise<Void> cleared = onFlushLoop(
                 () -> {
-                    keepIndex();
+                    syncIndex();
                     return entryLog.clearSuspect();
                 },
                 caller);
@@ -260,11 +266,13 @@ public final class TieredEntryStore implements EntryStore {
     /**
      * Syncs the index. If a crash removed a damaged file from the index, the next start would treat it as a new loss.
      */
-    private void keepIndex() {
+    private void syncIndex() {
         try {
             index.sync();
         } catch (BookieException.Damaged unsaved) {
-            log.warn("cannot sync the index, so a crash may make this bookie scan for lost ledgers again: {}", unsaved.getMessage());
+            log.warn(
+                    "cannot sync the index, so a crash may make this bookie scan for lost ledgers again: {}",
+                    unsaved.getMessage());
         }
     }
 
@@ -310,7 +318,8 @@ public final class TieredEntryStore implements EntryStore {
 
     @Override
     public boolean put(long ledgerId, long entryId, ByteBuf body, Loop owner) {
-        Check.argument(ledgerId >= 0 && entryId >= 0, "entry %s of ledger %s: ids must not be negative", entryId, ledgerId);
+        Check.argument(
+                ledgerId >= 0 && entryId >= 0, "entry %s of ledger %s: ids must not be negative", entryId, ledgerId);
         return shard(owner).put(ledgerId, entryId, body);
     }
 
@@ -329,7 +338,7 @@ public final class TieredEntryStore implements EntryStore {
     @Override
     public Promise<List<ByteBuf>> readBatch(long ledgerId, long firstEntry, int countMax, long bytesMax, Loop owner) {
         Promise<StoredRecords> records = owner.promise();
-        var wanted = new RecordRead.Wanted(ledgerId, firstEntry, 1, countMax, bytesMax, 0, true);
+        var wanted = new RecordRead.Request(ledgerId, firstEntry, 1, countMax, bytesMax, 0, true);
         new RecordRead(shard(owner), buffers, wanted, records).resume();
         return records.thenApply(StoredRecords::bodies);
     }
@@ -339,7 +348,7 @@ public final class TieredEntryStore implements EntryStore {
             long ledgerId, long firstEntry, int stride, int countMax, long bytesMax, Loop owner) {
         Promise<StoredRecords> result = owner.promise();
         var wanted =
-                new RecordRead.Wanted(ledgerId, firstEntry, stride, countMax, bytesMax, Records.HEADER_BYTES, false);
+                new RecordRead.Request(ledgerId, firstEntry, stride, countMax, bytesMax, Records.HEADER_BYTES, false);
         new RecordRead(shard(owner), buffers, wanted, result).resume();
         return result;
     }
@@ -374,13 +383,13 @@ public final class TieredEntryStore implements EntryStore {
      *
      * @param urgent whether disk space is low, which makes compaction more aggressive
      */
-    public Promise<Long> compact(boolean hurried, Loop caller) {
+    public Promise<Long> compact(boolean urgent, Loop caller) {
         Promise<Long> freed = caller.promise();
         if (suspect) {
             // After a loss, delete nothing: the remaining files may hold the only copies.
             freed.complete(0L);
         } else {
-            loops.flush().execute(() -> freed.follow(compaction.run(hurried)));
+            loops.flush().execute(() -> freed.follow(compaction.run(urgent)));
         }
         return freed;
     }
@@ -389,8 +398,8 @@ public final class TieredEntryStore implements EntryStore {
      * Sets a check for deleted ledgers, whose entries then need not be written. It is called on the flush loop before
      * each flush that is not urgent.
      */
-    public void beforeFlush(Function<Loop, Promise<Void>> news) {
-        loops.flush().execute(() -> flusher.ask(news));
+    public void beforeFlush(Function<Loop, Promise<Void>> deletionCheck) {
+        loops.flush().execute(() -> flusher.setDeletionCheck(deletionCheck));
     }
 
     /**
@@ -406,8 +415,8 @@ public final class TieredEntryStore implements EntryStore {
         };
         loops.flush().execute(() -> {
             losses = new LossSearch(loops.flush(), entryLog, readers.get(0), uncached);
-            entryLog.onFailedDisk(losses::lookAtFailedDisks);
-            losses.lookAtFailedDisks();
+            entryLog.onFailedDisk(losses::checkFailedDisks);
+            losses.checkFailedDisks();
             Scrub started = new Scrub(loops.flush(), entryLog, index, readerOf, uncached, losses);
             scrub = started;
             readers.forEach(reader -> reader.onDamage((ledgerId, entryId) -> loops.flush()
@@ -461,7 +470,7 @@ public final class TieredEntryStore implements EntryStore {
 
     /** Tests each disk with a small write, to detect failed ones. May be called from any loop. */
     public void tryDisks() {
-        entryLog.doubt();
+        entryLog.probeDisks();
     }
 
     /** Makes a running {@link #compact} finish without starting on another file. */
@@ -517,7 +526,7 @@ public final class TieredEntryStore implements EntryStore {
                 },
                 caller));
         Promise<Void> settled = caller.promise();
-        loops.flush().execute(() -> settled.follow(entryLog.settled()));
+        loops.flush().execute(() -> settled.follow(entryLog.awaitManifestUpdates()));
         steps.add(settled);
         for (CacheShard shard : shards) {
             steps.add(on(shard.loop(), shard::close, caller));

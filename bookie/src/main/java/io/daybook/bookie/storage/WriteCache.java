@@ -31,13 +31,13 @@ final class WriteCache {
 
     private final ChunkPool pool;
     // The chunks acquired from the pool.
-    private final List<ByteBuf> taken = new ArrayList<>();
+    private final List<ByteBuf> pooledChunks = new ArrayList<>();
     // The buffers that locations refer to: the pooled chunks, plus a composite view of each oversized record.
     private final List<ByteBuf> chunks = new ArrayList<>();
     private final Map<Long, CachedLedger> ledgers = new LinkedHashMap<>();
 
     // The number of free bytes at the end of the last chunk.
-    private int rest;
+    private int chunkRemaining;
     private long bytes;
     private long heapBytes;
 
@@ -72,7 +72,7 @@ final class WriteCache {
 
         /** Returns the ledger's cached state, including its last entry id and LAC. */
         LedgerNote note() {
-            return (note == null ? LedgerNote.nothing(ledgerId) : note).withIds(last(), maxLac);
+            return (note == null ? LedgerNote.empty(ledgerId) : note).withIds(last(), maxLac);
         }
     }
 
@@ -91,51 +91,51 @@ final class WriteCache {
         if (pool.full() && bytes() > 0) {
             return false;
         }
-        long place = allocate(RECORD_HEADER_BYTES + length);
-        if (place < 0) {
+        long location = allocate(RECORD_HEADER_BYTES + length);
+        if (location < 0) {
             return false;
         }
         CachedLedger ledger = ledger(ledgerId);
-        ByteBuf records = chunk(place);
-        EntryLogFormat.putEntryHeader(records, index(place), ledgerId, entryId, length);
-        records.setBytes(index(place) + RECORD_HEADER_BYTES, body, body.readerIndex(), length);
-        ledger.put(entryId, place);
+        ByteBuf records = chunk(location);
+        EntryLogFormat.putEntryHeader(records, index(location), ledgerId, entryId, length);
+        records.setBytes(index(location) + RECORD_HEADER_BYTES, body, body.readerIndex(), length);
+        ledger.put(entryId, location);
         if (length >= LAC_OFFSET + 8) {
             ledger.maxLac = Math.max(ledger.maxLac, body.getLong(body.readerIndex() + LAC_OFFSET));
         }
-        takeHeap(EntryTable.BYTES_PER_ENTRY);
+        chargeHeap(EntryTable.BYTES_PER_ENTRY);
         return true;
     }
 
     /** Allocates space for a record of {@code size} bytes, and returns its location, or -1 if the cache is full. */
     private long allocate(int size) {
-        if (size > rest) {
+        if (size > chunkRemaining) {
             if (size > pool.chunkBytes()) {
-                return placeAcross(size);
+                return allocateSpanning(size);
             }
-            if (!pool.hasRoom(size)) {
+            if (!pool.hasSpace(size)) {
                 return -1;
             }
             chunks.add(nextChunk());
         }
-        int at = pool.chunkBytes() - rest;
-        rest -= size;
+        int at = pool.chunkBytes() - chunkRemaining;
+        chunkRemaining -= size;
         return (long) (chunks.size() - 1) << 32 | at;
     }
 
     /** Allocates space for an oversized record, in the remainder of the last chunk and in new chunks. */
-    private long placeAcross(int size) {
-        if (!pool.hasRoom(size - rest)) {
+    private long allocateSpanning(int size) {
+        if (!pool.hasSpace(size - chunkRemaining)) {
             return -1;
         }
         List<ByteBuf> parts = new ArrayList<>();
-        if (rest > 0) {
-            parts.add(lastChunk().slice(pool.chunkBytes() - rest, rest));
+        if (chunkRemaining > 0) {
+            parts.add(lastChunk().slice(pool.chunkBytes() - chunkRemaining, chunkRemaining));
         }
-        for (int missing = size - rest; missing > 0; missing -= pool.chunkBytes()) {
+        for (int missing = size - chunkRemaining; missing > 0; missing -= pool.chunkBytes()) {
             int part = Math.min(missing, pool.chunkBytes());
             parts.add(nextChunk().slice(0, part));
-            rest -= part;
+            chunkRemaining -= part;
         }
         chunks.add(Unpooled.wrappedBuffer(parts.size(), parts.toArray(ByteBuf[]::new)));
         chunks.add(lastChunk());
@@ -143,31 +143,31 @@ final class WriteCache {
     }
 
     private ByteBuf nextChunk() {
-        taken.add(pool.take());
-        rest = pool.chunkBytes();
-        bytes += rest;
+        pooledChunks.add(pool.acquire());
+        chunkRemaining = pool.chunkBytes();
+        bytes += chunkRemaining;
         return lastChunk();
     }
 
     private ByteBuf lastChunk() {
-        return taken.get(taken.size() - 1);
+        return pooledChunks.get(pooledChunks.size() - 1);
     }
 
     /** Applies an update to a ledger's state. */
-    void note(LedgerNote news) {
-        CachedLedger ledger = ledger(news.ledgerId());
-        if (news.forgotten()) {
+    void note(LedgerNote update) {
+        CachedLedger ledger = ledger(update.ledgerId());
+        if (update.forgotten()) {
             ledger.clear();
             ledger.maxLac = -1;
         }
         int before = ledger.note == null ? 0 : ledger.note.heapBytes();
-        ledger.note = ledger.note == null ? news : ledger.note.then(news);
-        takeHeap(ledger.note.heapBytes() - before);
+        ledger.note = ledger.note == null ? update : ledger.note.merge(update);
+        chargeHeap(ledger.note.heapBytes() - before);
     }
 
-    private void takeHeap(long more) {
+    private void chargeHeap(long more) {
         heapBytes += more;
-        pool.takeHeap(more);
+        pool.chargeHeap(more);
     }
 
     private CachedLedger ledger(long ledgerId) {
@@ -178,7 +178,7 @@ final class WriteCache {
         if (ledger == null) {
             ledger = new CachedLedger(ledgerId);
             ledgers.put(ledgerId, ledger);
-            takeHeap(LEDGER_BYTES);
+            chargeHeap(LEDGER_BYTES);
         }
         recentId = ledgerId;
         recent = ledger;
@@ -199,44 +199,44 @@ final class WriteCache {
     @Nullable
     ByteBuf copy(long ledgerId, long entryId, ByteBufAllocator buffers) {
         CachedLedger ledger = ledgers.get(ledgerId);
-        long place = ledger == null ? -1 : ledger.find(entryId);
-        if (place < 0) {
+        long location = ledger == null ? -1 : ledger.find(entryId);
+        if (location < 0) {
             return null;
         }
-        ByteBuf records = chunk(place);
-        int record = index(place);
+        ByteBuf records = chunk(location);
+        int record = index(location);
         int length = EntryLogFormat.recordLength(records, record);
         return buffers.buffer(length).writeBytes(records, record + RECORD_HEADER_BYTES, length);
     }
 
     /** Passes an entry to {@code read}, which copies it. Returns false if the entry is not in this cache. */
-    boolean give(long ledgerId, long entryId, RecordRead read) {
+    boolean copyTo(long ledgerId, long entryId, RecordRead read) {
         CachedLedger ledger = ledgers.get(ledgerId);
-        long place = ledger == null ? -1 : ledger.find(entryId);
-        if (place < 0) {
+        long location = ledger == null ? -1 : ledger.find(entryId);
+        if (location < 0) {
             return false;
         }
-        ByteBuf records = chunk(place);
-        int record = index(place);
-        read.give(records, record + RECORD_HEADER_BYTES, EntryLogFormat.recordLength(records, record));
+        ByteBuf records = chunk(location);
+        int record = index(location);
+        read.addCopy(records, record + RECORD_HEADER_BYTES, EntryLogFormat.recordLength(records, record));
         return true;
     }
 
     /** Returns the chunk that contains the record at a location. */
-    ByteBuf chunk(long place) {
-        return chunks.get((int) (place >>> 32));
+    ByteBuf chunk(long location) {
+        return chunks.get((int) (location >>> 32));
     }
 
     /** Returns the index of the record within its chunk. */
-    static int index(long place) {
-        return (int) place;
+    static int index(long location) {
+        return (int) location;
     }
 
     /** Returns the memory to the pool, after which the cache must not be used. Must be called on the owner loop. */
     void recycle() {
-        pool.giveHeap(heapBytes);
-        taken.forEach(pool::give);
-        taken.clear();
+        pool.releaseHeap(heapBytes);
+        pooledChunks.forEach(pool::recycle);
+        pooledChunks.clear();
         chunks.clear();
     }
 }

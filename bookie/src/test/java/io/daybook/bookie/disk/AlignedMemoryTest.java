@@ -32,7 +32,7 @@ class AlignedMemoryTest {
         int steps = 0;
         for (int size = 1 << 20; size <= 5 << 20; size += 40 << 10) {
             if (size > capacity) {
-                capacity = AlignedMemory.larger(capacity, size).capacity();
+                capacity = AlignedMemory.allocateLarger(capacity, size).capacity();
                 steps++;
             }
             assertThat(capacity).isGreaterThanOrEqualTo(size);

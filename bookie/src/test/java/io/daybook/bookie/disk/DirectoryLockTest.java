@@ -21,7 +21,7 @@ class DirectoryLockTest {
 
     @Test
     void makesDirectoriesForTheOwnerOnly() throws Exception {
-        try (var lock = DirectoryLock.take(layout("j", "deep/d"))) {
+        try (var lock = DirectoryLock.acquire(layout("j", "deep/d"))) {
             assertThat(lock).isNotNull();
             for (String directory : new String[] {"j", "deep", "deep/d"}) {
                 assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve(directory))))
@@ -32,8 +32,8 @@ class DirectoryLockTest {
 
     @Test
     void refusesADirectoryThatIsInUseAndSaysWhich() {
-        try (var held = DirectoryLock.take(layout("j1", "shared"))) {
-            assertThatThrownBy(() -> DirectoryLock.take(layout("j2", "shared")))
+        try (var held = DirectoryLock.acquire(layout("j1", "shared"))) {
+            assertThatThrownBy(() -> DirectoryLock.acquire(layout("j2", "shared")))
                     .isInstanceOf(BookieException.Refused.class)
                     .hasMessageContaining("shared")
                     .hasMessageContaining("in use by another bookie");
@@ -43,11 +43,11 @@ class DirectoryLockTest {
 
     @Test
     void aRefusedLockHoldsNothing() {
-        try (var held = DirectoryLock.take(layout("j1", "shared"))) {
-            assertThatThrownBy(() -> DirectoryLock.take(layout("j2", "shared")))
+        try (var held = DirectoryLock.acquire(layout("j1", "shared"))) {
+            assertThatThrownBy(() -> DirectoryLock.acquire(layout("j2", "shared")))
                     .isInstanceOf(BookieException.Refused.class);
 
-            try (var other = DirectoryLock.take(layout("j2", "d2"))) {
+            try (var other = DirectoryLock.acquire(layout("j2", "d2"))) {
                 assertThat(other).isNotSameAs(held);
             }
         }
@@ -56,16 +56,16 @@ class DirectoryLockTest {
     /** Tries to take a directory in a process of its own; its exit status is 0 if it got it. */
     public static final class Other {
         public static void main(String[] words) {
-            DirectoryLock.take(Path.of(words[0]), "bookie").close();
+            DirectoryLock.acquire(Path.of(words[0]), "bookie").close();
         }
     }
 
     @Test
     void aRefusedTakeLeavesTheFirstLockAsItWas() throws Exception {
-        try (var held = DirectoryLock.take(layout("j", "d"))) {
+        try (var held = DirectoryLock.acquire(layout("j", "d"))) {
             Files.createSymbolicLink(folder.resolve("linked"), folder.resolve("d"));
             for (String way : List.of("d", "linked")) {
-                assertThatThrownBy(() -> DirectoryLock.take(folder.resolve(way), "bookie"))
+                assertThatThrownBy(() -> DirectoryLock.acquire(folder.resolve(way), "bookie"))
                         .hasMessageContaining("in use by another bookie");
             }
 
@@ -94,16 +94,16 @@ class DirectoryLockTest {
 
     @Test
     void canBeTakenAgainOnceClosed() {
-        DirectoryLock.take(layout("j", "d")).close();
+        DirectoryLock.acquire(layout("j", "d")).close();
 
-        try (var again = DirectoryLock.take(layout("j", "d"))) {
+        try (var again = DirectoryLock.acquire(layout("j", "d"))) {
             assertThat(again).isNotNull();
         }
     }
 
     @Test
     void journalAndDataMayShareADirectory() {
-        try (var lock = DirectoryLock.take(layout("both", "both"))) {
+        try (var lock = DirectoryLock.acquire(layout("both", "both"))) {
             assertThat(lock).isNotNull();
         }
     }
@@ -112,7 +112,7 @@ class DirectoryLockTest {
     void refusesAPathThatIsAFile() throws Exception {
         Files.createFile(folder.resolve("file"));
 
-        assertThatThrownBy(() -> DirectoryLock.take(layout("file", "d")))
+        assertThatThrownBy(() -> DirectoryLock.acquire(layout("file", "d")))
                 .isInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining("cannot be used");
     }

@@ -83,7 +83,7 @@ class FileDiskTest {
         SimLoop loop = world.node("b1").loop("flush");
         AtomicInteger attempts = new AtomicInteger();
         Promise<String> opened = loop.promise();
-        loop.execute(() -> opened.follow(FileDisk.runPatiently(loop, loop, () -> {
+        loop.execute(() -> opened.follow(FileDisk.runWithRetry(loop, loop, () -> {
             if (attempts.incrementAndGet() < 3) {
                 throw new FileSystemException("/data/entries", null, "Too many open files");
             }

@@ -145,7 +145,7 @@ final class EntryLogFormatTest {
         EntryLogWriter writer = world.await(EntryLogWriter.create(node.disk(), FILE, 5, new AlignedBuffer(4096), loop));
         for (int i = 0; i < 40; i++) {
             writer.add(7, i, Unpooled.wrappedBuffer(new byte[30_000]), 0, 30_000);
-            if (writer.wantsToWrite()) {
+            if (writer.isBufferFull()) {
                 world.await(writer.write());
             }
         }
@@ -175,7 +175,7 @@ final class EntryLogFormatTest {
             int count = 0;
             for (long bytes = 0; bytes < 3 << 20; bytes += size + 20) {
                 writer.add(7, count++, body, 0, size);
-                if (writer.wantsToWrite()) {
+                if (writer.isBufferFull()) {
                     world.await(writer.write());
                     writes++;
                 }

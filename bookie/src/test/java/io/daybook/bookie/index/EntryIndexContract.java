@@ -49,8 +49,8 @@ abstract class EntryIndexContract {
         for (EntryRun run : runs) {
             notes.merge(
                     run.ledgerId(),
-                    LedgerNote.nothing(run.ledgerId()).withIds(run.ids().last(), -1),
-                    LedgerNote::then);
+                    LedgerNote.empty(run.ledgerId()).withIds(run.ids().last(), -1),
+                    LedgerNote::merge);
         }
         return new FileContents(file, true, List.copyOf(notes.values()), List.of(runs));
     }

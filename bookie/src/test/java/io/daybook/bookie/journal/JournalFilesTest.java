@@ -189,7 +189,7 @@ final class JournalFilesTest {
         node.world.runFor(Duration.ofSeconds(2));
         int before = files(node);
 
-        node.journal.roomIsShort(true);
+        node.journal.setLowOnSpace(true);
         node.world.runFor(Duration.ofSeconds(2));
         int kept = files(node);
         goOnSlowly(node, 9);

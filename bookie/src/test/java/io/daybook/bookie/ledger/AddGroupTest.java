@@ -256,7 +256,7 @@ final class AddGroupTest {
                 int to = from + EntryGroup.LENGTH_SIZE + entry.readableBytes();
                 Group part = new Group(frame.setIndex(from, to), shared, 1, LedgerBench.KEY);
                 bench.registry.add(entry.getLong(entry.readerIndex()), part);
-                part.keep();
+                part.retainEntries();
                 parts.add(part);
                 from = to;
             }
@@ -279,7 +279,7 @@ final class AddGroupTest {
         }
 
         @Override
-        protected void answered(int from, int number, Status answer) {
+        protected void onResult(int from, int number, Status answer) {
             for (int i = from; i < from + number; i++) {
                 assertThat(outcomes.set(i, answer)).as("an earlier answer").isNull();
             }

@@ -332,14 +332,14 @@ final class HostedLedgerTest {
     void aCopyThatIsOneTooManyGoesUnlessEntriesWereRestored_R68(boolean restored) {
         bench.add(7, 0, "a");
         bench.settle();
-        bench.loop.enter(() -> bench.registry.ledger(7).markLeaving());
+        bench.loop.enter(() -> bench.registry.ledger(7).markSurplus());
         bench.settle();
         if (restored) {
             bench.recoveryAdd(7, 1, "b");
         }
         bench.forgetIdle();
         LedgerBench.Outcome dropped = new LedgerBench.Outcome();
-        bench.loop.enter(() -> bench.registry.ledger(7).dropLeaving(dropped));
+        bench.loop.enter(() -> bench.registry.ledger(7).dropSurplus(dropped));
         bench.settle();
         LedgerBench.Look look = bench.read(7, 0);
         bench.settle();
@@ -396,7 +396,7 @@ final class HostedLedgerTest {
 
         assertThat(wait.due).isTrue();
         assertThat(wait.maxLac).isZero();
-        assertThat(wait.updateMillis).isNotEqualTo(PollAnswer.NO_UPDATE);
+        assertThat(wait.updateMillis).isNotEqualTo(PollCallback.NO_UPDATE);
     }
 
     @Test
@@ -427,7 +427,7 @@ final class HostedLedgerTest {
         bench.world.runFor(Duration.ofMillis(20));
 
         assertThat(wait.due).isTrue();
-        assertThat(wait.updateMillis).isEqualTo(PollAnswer.NO_UPDATE);
+        assertThat(wait.updateMillis).isEqualTo(PollCallback.NO_UPDATE);
     }
 
     @Test

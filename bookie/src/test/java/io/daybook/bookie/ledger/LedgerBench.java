@@ -159,7 +159,7 @@ final class LedgerBench {
         }
 
         @Override
-        protected void answered(int from, int number, Status answer) {
+        protected void onResult(int from, int number, Status answer) {
             if (status != null) {
                 throw new AssertionError("answered twice: " + status + ", " + answer);
             }
@@ -168,7 +168,7 @@ final class LedgerBench {
     }
 
     /** One answer of nothing but a status. */
-    static final class Outcome implements StatusAnswer {
+    static final class Outcome implements StatusCallback {
         @Nullable
         Status status;
 
@@ -179,7 +179,7 @@ final class LedgerBench {
     }
 
     /** One look for an entry; keeps the payload of what was found. */
-    static final class Look implements ReadAnswer<ByteBuf> {
+    static final class Look implements ReadCallback<ByteBuf> {
         @Nullable
         Status status;
 
@@ -209,7 +209,7 @@ final class LedgerBench {
     };
 
     /** One fencing read. */
-    static final class Fence implements FenceAnswer {
+    static final class Fence implements FenceCallback {
         private final Reads reads;
         private final long entryId;
         final Look look = new Look();
@@ -242,7 +242,7 @@ final class LedgerBench {
     }
 
     /** One long poll. */
-    static final class Wait implements PollAnswer {
+    static final class Wait implements PollCallback {
         boolean left; // whoever asked
         boolean due;
         long maxLac;
@@ -257,7 +257,7 @@ final class LedgerBench {
         }
 
         @Override
-        public void due(HostedLedger ledger, long updated) {
+        public void completed(HostedLedger ledger, long updated) {
             due = true;
             maxLac = ledger.maxLac();
             updateMillis = updated;

@@ -40,10 +40,10 @@ final class CachesTest {
             assertThat(table.gapEnd(id)).isEqualTo(next == null ? Long.MAX_VALUE : next - 1);
         }
         List<Long> walked = new ArrayList<>();
-        EntryTable.Walk walk = table.new Walk();
+        EntryTable.Cursor walk = table.new Cursor();
         while (walk.next()) {
             walked.add(walk.id());
-            assertThat(walk.place()).isEqualTo(model.get(walk.id()));
+            assertThat(walk.location()).isEqualTo(model.get(walk.id()));
         }
         assertThat(walked).containsExactlyElementsOf(model.keySet());
     }
@@ -71,9 +71,9 @@ final class CachesTest {
                 entry++;
             }
             assertThat(entry).isGreaterThan(2);
-            assertThat(pool.taken()).isBetween(128L << 10, 257L << 10);
+            assertThat(pool.usedBytes()).isBetween(128L << 10, 257L << 10);
             cache.recycle();
-            assertThat(pool.taken()).isZero();
+            assertThat(pool.usedBytes()).isZero();
         }
     }
 
@@ -139,7 +139,7 @@ final class CachesTest {
         }
         assertThat(cache.find(7, 1)).isNull();
         assertThat(cache.find(7, 9)).isNotNull();
-        cache.rewritten(7, 9);
+        cache.invalidateEntry(7, 9);
         assertThat(cache.find(7, 9)).isNull();
         cache.add(new FetchedBlock(7, new long[] {99}, new long[] {10}, add(all, 5000))); // larger than the cache
         cache.clear();

@@ -83,7 +83,8 @@ final class StoreOnDiskTest {
     private void start() throws Exception {
         index = indexes.get();
         FileDisk disk = new FileDisk(List.of());
-        store = get(TieredEntryStore.open(config, disk, loops, index, ByteBufAllocator.DEFAULT, failures::add, main, new Metrics()));
+        store = get(TieredEntryStore.open(
+                config, disk, loops, index, ByteBufAllocator.DEFAULT, failures::add, main, new Metrics()));
         get(on(
                 main,
                 () -> store.replay(main).finish(() -> caller -> {

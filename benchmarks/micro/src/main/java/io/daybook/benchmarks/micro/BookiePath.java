@@ -86,7 +86,8 @@ final class BookiePath implements ManyLedgers.Path {
                         failure -> {
                             throw failure;
                         },
-                        flushing, new Metrics())
+                        flushing,
+                        new Metrics())
                 .thenAccept(done -> opened[0] = done);
         turn(null);
         store = Objects.requireNonNull(opened[0], "the store did not open");

@@ -123,8 +123,17 @@ public class JournalGroupBenchmark {
         ForgetfulDisk disk = new ForgetfulDisk();
         Journal[] opened = new Journal[1];
         JournalReplay.run(config, disk, loop, JournalGroupBenchmark::unexpected)
-                .thenCompose(replayed -> Journal.open(config, disk, new SecureEntropy(), loop, loop, replayed, stop -> {
-                    throw stop; }, new Metrics()))
+                .thenCompose(replayed -> Journal.open(
+                        config,
+                        disk,
+                        new SecureEntropy(),
+                        loop,
+                        loop,
+                        replayed,
+                        stop -> {
+                            throw stop;
+                        },
+                        new Metrics()))
                 .thenAccept(journal -> opened[0] = journal);
         loop.turn();
         return Objects.requireNonNull(opened[0], "the journal did not open");

@@ -4,6 +4,6 @@ import io.daybook.ledger.protocol.Status;
 
 /** Receives the result of a request. It is called once, on the ledger's loop. */
 @FunctionalInterface
-public interface StatusAnswer {
+public interface StatusCallback {
     void done(Status status);
 }

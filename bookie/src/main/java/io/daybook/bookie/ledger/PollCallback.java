@@ -3,9 +3,9 @@ package io.daybook.bookie.ledger;
 import io.daybook.ledger.protocol.Status;
 
 /**
- * Receives the result of a long poll, on the ledger's loop. Either {@link #due} or {@link #refused} is called, once.
+ * Receives the result of a long poll, on the ledger's loop. Either {@link #completed} or {@link #refused} is called, once.
  */
-public interface PollAnswer {
+public interface PollCallback {
     /** The value of {@code updateMillis} if the poll did not end because of a LAC update. */
     long NO_UPDATE = Long.MIN_VALUE;
 
@@ -15,7 +15,7 @@ public interface PollAnswer {
      * @param ledger the ledger, which is valid only during this call
      * @param updateMillis the wall-clock time of the LAC update that ended the poll, or {@link #NO_UPDATE}
      */
-    void due(HostedLedger ledger, long updateMillis);
+    void completed(HostedLedger ledger, long updateMillis);
 
     /** Returns false if the response is no longer needed, in which case the poll is not parked. */
     default boolean wanted() {

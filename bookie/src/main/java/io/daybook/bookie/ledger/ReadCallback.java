@@ -8,7 +8,7 @@ import io.daybook.ledger.protocol.Status;
  *
  * @param <T> the type of the result
  */
-public interface ReadAnswer<T> {
+public interface ReadCallback<T> {
 
     /** Called with one or more entries, which the receiver must release, or with a list of entry ids. */
     void found(HostedLedger ledger, T found);

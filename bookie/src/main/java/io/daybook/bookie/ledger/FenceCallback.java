@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Receives the progress of a fence request, on the ledger's loop. Either {@link #refused} is called, or {@link #set}
  * and later {@link #durable}.
  */
-public interface FenceAnswer {
+public interface FenceCallback {
 
     /** Called if the request was rejected and did not fence the ledger. */
     void refused(Status status);

@@ -13,17 +13,17 @@ import org.slf4j.LoggerFactory;
  * The requests that wait for a lookup of a ledger's metadata, and share that lookup. A lookup is needed before the
  * ledger is created on this bookie (R65a), and for the first add or fence on each connection (see {@link LedgerGuard}).
  */
-final class FirstRequests {
-    private static final Logger LOG = LoggerFactory.getLogger(FirstRequests.class);
+final class MetadataCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataCheck.class);
     private static final int WAITING_MAX = 10_000;
 
     private final HostedLedger ledger;
     private final Loop loop;
     private final LedgerLookup lookup;
     private ArrayDeque<Request> waiting = new ArrayDeque<>();
-    private boolean reading;
+    private boolean lookupInFlight;
 
-    FirstRequests(HostedLedger ledger, Loop loop, LedgerLookup lookup) {
+    MetadataCheck(HostedLedger ledger, Loop loop, LedgerLookup lookup) {
         this.ledger = ledger;
         this.loop = loop;
         this.lookup = lookup;
@@ -33,59 +33,64 @@ final class FirstRequests {
      * Runs {@code action} if the metadata permits the add, and otherwise calls {@code onRefused}. The ledger has a key
      * by the time {@code action} runs.
      */
-    void askAdd(byte[] key, boolean recovery, @Nullable Object connection, Runnable go, StatusAnswer refused) {
-        ask(new Request(key, true, !recovery, connection, go, refused));
+    void checkAdd(
+            byte[] key, boolean recovery, @Nullable Object connection, Runnable action, StatusCallback onRefused) {
+        enqueue(new Request(key, true, !recovery, connection, action, onRefused));
     }
 
     /** Like {@link #checkAdd}, but for a fence request. */
-    void askFence(byte[] key, @Nullable Object connection, Runnable go, StatusAnswer refused) {
-        ask(new Request(key, false, false, connection, go, refused));
+    void checkFence(byte[] key, @Nullable Object connection, Runnable action, StatusCallback onRefused) {
+        enqueue(new Request(key, false, false, connection, action, onRefused));
     }
 
     /** Like {@link #checkAdd}, but for a request that only requires the ledger to have a key. */
-    void askOther(byte[] key, Runnable go, StatusAnswer refused) {
-        ask(new Request(key, false, false, null, go, refused));
+    void checkOther(byte[] key, Runnable action, StatusCallback onRefused) {
+        enqueue(new Request(key, false, false, null, action, onRefused));
     }
 
-    private void ask(Request request) {
+    private void enqueue(Request request) {
         if (waiting.size() >= WAITING_MAX) {
-            request.refused.done(Status.BUSY);
+            request.onRefused.done(Status.BUSY);
             return;
         }
         waiting.add(request);
-        if (!reading) {
-            reading = true;
-            ledger.began();
+        if (!lookupInFlight) {
+            lookupInFlight = true;
+            ledger.beginOperation();
             long epoch = ledger.guardEpoch();
-            Futures.whenDone(lookup.read(ledger.id(), loop), loop, (facts, failure) -> answered(epoch, facts, failure));
+            Futures.whenDone(
+                    lookup.read(ledger.id(), loop), loop, (facts, failure) -> onLookupDone(epoch, facts, failure));
         }
     }
 
-    private void answered(long epoch, LedgerLookup.@Nullable Facts facts, @Nullable Throwable failure) {
-        reading = false;
-        ArrayDeque<Request> asked = waiting;
+    private void onLookupDone(long epoch, LedgerLookup.@Nullable Facts facts, @Nullable Throwable failure) {
+        lookupInFlight = false;
+        ArrayDeque<Request> requests = waiting;
         waiting = new ArrayDeque<>();
         if (failure != null) {
-            LOG.warn("cannot read the ledger's metadata; rejecting the requests that need it ledger={}", ledger.id(), failure);
+            LOG.warn(
+                    "cannot read the ledger's metadata; rejecting the requests that need it ledger={}",
+                    ledger.id(),
+                    failure);
         }
         boolean known = ledger.hasKey();
-        boolean reused = facts != null && ledger.compare(facts.creationToken());
-        for (Request request : asked) {
-            Status status = failure != null ? Status.IO_ERROR : request.verdict(facts, known);
+        boolean reused = facts != null && ledger.detectReuse(facts.creationToken());
+        for (Request request : requests) {
+            Status status = failure != null ? Status.IO_ERROR : request.decide(facts, known);
             if (reused) {
-                request.go.run();
+                request.action.run();
             } else if (status == Status.OK && facts != null) {
                 ledger.adopt(request.key, facts);
                 ledger.admit(request.connection, request.normalAdd, epoch);
-                request.go.run();
+                request.action.run();
             } else {
                 if (status == Status.NO_SUCH_LEDGER || status == Status.UNAUTHORIZED) {
                     LOG.warn("rejected a request after a metadata lookup ledger={} status={}", ledger.id(), status);
                 }
-                request.refused.done(status);
+                request.onRefused.done(status);
             }
         }
-        ledger.ended();
+        ledger.endOperation();
     }
 
     private record Request(
@@ -93,14 +98,14 @@ final class FirstRequests {
             boolean add,
             boolean normalAdd,
             @Nullable Object connection,
-            Runnable go,
-            StatusAnswer refused) {
+            Runnable action,
+            StatusCallback onRefused) {
 
         /**
          * Returns OK if the request may proceed. {@code known} is whether this bookie had the ledger's key before the
          * lookup.
          */
-        Status verdict(LedgerLookup.@Nullable Facts facts, boolean known) {
+        Status decide(LedgerLookup.@Nullable Facts facts, boolean known) {
             if (facts == null) {
                 // A ledger without metadata is treated as deleted (R65).
                 return add ? Status.FENCED : Status.NO_SUCH_LEDGER;
@@ -113,7 +118,7 @@ final class FirstRequests {
                 // knows the ledger, only its local fence can reject the add.
                 return known ? Status.OK : Status.FENCED;
             }
-            if (normalAdd && !facts.here()) {
+            if (normalAdd && !facts.inEnsemble()) {
                 // This bookie is not in the current ensemble. The error makes an active writer replace it.
                 return Status.UNKNOWN_STATE;
             }
