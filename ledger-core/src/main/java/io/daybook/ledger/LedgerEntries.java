@@ -10,6 +10,15 @@ public record LedgerEntries(List<LedgerEntry> entries) implements Iterable<Ledge
         entries = List.copyOf(entries);
     }
 
+    /**
+     * Returns copies of all payloads, in id order. The copies remain valid after {@link #close()}.
+     *
+     * @throws IllegalStateException if an entry is already closed
+     */
+    public List<byte[]> bytes() {
+        return entries.stream().map(LedgerEntry::bytes).toList();
+    }
+
     public int size() {
         return entries.size();
     }

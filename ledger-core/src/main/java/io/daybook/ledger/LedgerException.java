@@ -180,4 +180,13 @@ public abstract sealed class LedgerException extends DaybookException {
             super(Advice.GIVE_UP, outcome, message, cause);
         }
     }
+
+    /** The calling thread was interrupted while it was blocked. Its interrupt status remains set. */
+    public static final class Interrupted extends LedgerException {
+        private static final long serialVersionUID = 1;
+
+        public Interrupted(Outcome outcome, String message, InterruptedException cause) {
+            super(Advice.GIVE_UP, outcome, message, cause);
+        }
+    }
 }

@@ -1,5 +1,7 @@
 package io.daybook.ledger;
 
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import io.daybook.base.exec.Loop;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -38,6 +40,59 @@ public interface LedgerWriter {
      * or a payload over the limit, the future has failed with outcome NOT_APPLIED.
      */
     CompletableFuture<Long> append(ByteBuf payload);
+
+    /**
+     * Appends an entry. In {@linkplain LedgerOptions#withOrdered ordered mode}, this call blocks while the window is
+     * full.
+     *
+     * <p>The future completes when an ack quorum has this entry and all earlier ones on disk. It fails with {@link
+     * LedgerException.TooLarge} or {@link LedgerException.WindowFull} if the entry is refused without being sent, with
+     * {@link LedgerException.HandleClosed} if the writer is closed or stopped, or with the exception that ended the
+     * writer, such as {@link LedgerException.Fenced} or {@link LedgerException.NotEnoughBookies}.
+     *
+     * @param payload the entry's bytes; they are copied, so the array can be reused when this call returns
+     * @return a future of the entry id
+     * @throws IllegalArgumentException if the ledger was created with explicit ids
+     */
+    default CompletableFuture<Long> append(byte[] payload) {
+        return append(Unpooled.copiedBuffer(payload));
+    }
+
+    /**
+     * Appends the remaining bytes of a buffer as one entry, with the guarantees and failures of {@link
+     * #append(byte[])}.
+     *
+     * @param payload the entry's bytes; they are copied, and the buffer's position does not change
+     * @return a future of the entry id
+     * @throws IllegalArgumentException if the ledger was created with explicit ids
+     */
+    default CompletableFuture<Long> append(ByteBuffer payload) {
+        return append(Unpooled.copiedBuffer(payload));
+    }
+
+    /**
+     * Appends an entry with an id that the caller chooses; see {@link #append(long, ByteBuf)}.
+     *
+     * @param entryId the entry's id, 0 or more
+     * @param payload the entry's bytes; they are copied, so the array can be reused when this call returns
+     * @return a future of the entry id
+     * @throws IllegalArgumentException if the id is negative, or the ledger was created without explicit ids
+     */
+    default CompletableFuture<Long> append(long entryId, byte[] payload) {
+        return append(entryId, Unpooled.copiedBuffer(payload));
+    }
+
+    /**
+     * Appends the remaining bytes of a buffer with an id that the caller chooses; see {@link #append(long, ByteBuf)}.
+     *
+     * @param entryId the entry's id, 0 or more
+     * @param payload the entry's bytes; they are copied, and the buffer's position does not change
+     * @return a future of the entry id
+     * @throws IllegalArgumentException if the id is negative, or the ledger was created without explicit ids
+     */
+    default CompletableFuture<Long> append(long entryId, ByteBuffer payload) {
+        return append(entryId, Unpooled.copiedBuffer(payload));
+    }
 
     /**
      * As {@link #append(ByteBuf)} for a ledger with {@link LedgerOptions#explicitIds()}: the caller chooses the id, each once, in any order. Entries are
@@ -120,5 +175,13 @@ public interface LedgerWriter {
     /** Confirmed entries that a bookie of their write set never acknowledged, bounded in number (R45). */
     default CompletableFuture<List<RepairHint>> repairHints() {
         return CompletableFuture.completedFuture(List.of());
+    }
+
+    /**
+     * Returns a view of this writer that has blocking calls and is {@link AutoCloseable}. This interface cannot be
+     * {@code AutoCloseable} itself, because its {@link #close()} returns a future.
+     */
+    default BlockingLedgerWriter blocking() {
+        return new BlockingLedgerWriter(this);
     }
 }

@@ -101,14 +101,14 @@ public final class Cluster implements AutoCloseable {
         return loops;
     }
 
-    /** Opens a ledger client as {@link LedgerClients#open} does, to be closed before the cluster. */
+    /** Opens a ledger client as {@link LedgerClientFactory#open} does, to be closed before the cluster. */
     public Promise<LedgerClient> openLedgers() {
         return openLedgers(() -> {});
     }
 
     /** @param onClosed the last step of the client's close */
     Promise<LedgerClient> openLedgers(Runnable onClosed) {
-        return LedgerClients.open(
+        return LedgerClientFactory.open(
                 config, uri, store, transport, loops, new SecureEntropy(), RecoveryLimits.DEFAULT, onClosed);
     }
 

@@ -70,275 +70,50 @@ public final class LedgerClients {
     public static CompletableFuture<LedgerClient> connect(String uri, ClientConfig config) {
         MetadataUri place = MetadataUri.parse(uri);
         Promise<Cluster> opened = Cluster.open(place, config);
-        Loop loop = opened.loop();
-        Promise<LedgerClient> connected = loop.promise();
-        Futures.whenDone(opened, loop, (cluster, unreachable) -> {
-            if (cluster == null) {
-                connected.completeExceptionally(failed(place, unreachable));
-                return;
-            }
-            Futures.whenDone(cluster.openLedgers(cluster::close), loop, (client, failure) -> {
-                if (client == null) {
-                    connected.completeExceptionally(failure == null ? failed(place, null) : failure);
-                    cluster.close();
-                } else if (!connected.complete(client)) {
-                    client.close(); // the caller gave up waiting
-                }
-            });
-        });
+        Promise<LedgerClient> connected = opened.loop().promise();
+        opened.onComplete(
+                cluster -> cluster.openLedgers(cluster::close).onComplete(
+                        client -> {
+                            // The caller may have cancelled the future.
+                            if (!connected.complete(client)) {
+                                client.close();
+                            }
+                        },
+                        failure -> {
+                            connected.completeExceptionally(failure);
+                            cluster.close();
+                        }),
+                failure -> connected.completeExceptionally(LedgerClientFactory.openFailure(place, failure)));
         return connected;
     }
 
     /**
-     * Opens a client of an existing cluster; completes on the first of {@code loops}, fails with MetadataFailed when the cluster cannot be
-     * read or was never initialised. The store and the transport stay the caller's, to be closed after the client.
+     * Opens a client on internal components that the caller owns, and closes after the client.
      *
-     * @param config how to write and read
-     * @param cluster where the cluster is rooted in {@code store}
-     * @param loops loops that ledgers are spread over; connections are made for each of them
+     * @deprecated use {@link #connect(String, ClientConfig)}
      */
-    public static Promise<LedgerClient> open(
-            ClientConfig config,
-            MetadataUri cluster,
-            MetaStore store,
-            Transport transport,
-            Loops loops,
-            Entropy entropy) {
-        return open(config, cluster, store, transport, loops, entropy, RecoveryLimits.DEFAULT, () -> {});
+    @Deprecated
+    public static Promise<LedgerClient> open(ClientConfig config, MetadataUri cluster, MetaStore store, Transport transport, Loops loops, Entropy entropy) {
+        return LedgerClientFactory.open(config, cluster, store, transport, loops, entropy);
     }
 
     /**
-     * As {@link #open(ClientConfig, MetadataUri, MetaStore, Transport, Loops, Entropy)}, but with other limits.
+     * Opens a client on internal components that the caller owns, and closes after the client.
      *
-     * @param onClosed the last step of the client's close
+     * @deprecated use {@link #connect(String, ClientConfig)}
      */
-    public static Promise<LedgerClient> open(
-            ClientConfig config,
-            MetadataUri cluster,
-            MetaStore store,
-            Transport transport,
-            Loops loops,
-            Entropy entropy,
-            RecoveryLimits recoveryLimits,
-            Runnable onClosed) {
-        Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
-        Objects.requireNonNull(transport, "a ledger client needs a transport");
-        Metrics metrics = new Metrics();
-        return open(
-                config,
-                cluster,
-                store,
-                loops,
-                entropy,
-                recoveryLimits,
-                metrics,
-                connections(config, transport, metrics),
-                onClosed);
-    }
-
-    /** Makes the connections of one loop. */
-    static BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections(
-            ClientConfig config, Transport transport, Metrics metrics) {
-        // A laggard's budget comes on top of what windows may have open, so that it is found before a queue is full.
-        long most = Long.MAX_VALUE / 4;
-        DataSize queueSizeMax =
-                DataSize.bytes(Math.min(most, config.windowSize().bytes())
-                        + 2 * Math.min(most, config.bookieBudget().bytes()));
-        PoolConfig pools =
-                PoolConfig.of(config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_HOT, queueSizeMax);
-        return (registry, loop) -> {
-            ConnectionPool pool = new ConnectionPool(
-                    transport, loop, new Addresses(registry, new Announced(registry)), pools, metrics);
-            return new ClientLoop.Connections(pool, pool::close);
-        };
+    @Deprecated
+    public static Promise<LedgerClient> open(ClientConfig config, MetadataUri cluster, MetaStore store, Transport transport, Loops loops, Entropy entropy, RecoveryLimits recoveryLimits, Runnable onClosed) {
+        return LedgerClientFactory.open(config, cluster, store, transport, loops, entropy, recoveryLimits, onClosed);
     }
 
     /**
-     * The same, over connections of the caller's making.
+     * Opens a client on internal components that the caller owns, and closes after the client.
      *
-     * @param connections makes those of one loop
+     * @deprecated use {@link #connect(String, ClientConfig)}
      */
-    public static Promise<LedgerClient> open(
-            ClientConfig config,
-            MetadataUri cluster,
-            MetaStore store,
-            Loops loops,
-            Entropy entropy,
-            RecoveryLimits recoveryLimits,
-            BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections,
-            Runnable onClosed) {
-        return open(config, cluster, store, loops, entropy, recoveryLimits, new Metrics(), connections, onClosed);
-    }
-
-    /**
-     * The same, with the caller's meters.
-     *
-     * @param metrics where the client counts
-     * @param connections makes those of one loop
-     */
-    static Promise<LedgerClient> open(
-            ClientConfig config,
-            MetadataUri cluster,
-            MetaStore store,
-            Loops loops,
-            Entropy entropy,
-            RecoveryLimits recoveryLimits,
-            Metrics metrics,
-            BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections,
-            Runnable onClosed) {
-        Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
-        Objects.requireNonNull(cluster, "which cluster? Its metadata URI is null");
-        Objects.requireNonNull(store, "a ledger client needs a metadata store");
-        Objects.requireNonNull(entropy, "a ledger client needs a source of random numbers, such as SecureEntropy");
-        Objects.requireNonNull(recoveryLimits, "a ledger client needs limits, such as RecoveryLimits.DEFAULT");
-        Objects.requireNonNull(connections, "a ledger client needs connections");
-        Objects.requireNonNull(onClosed, "what is to be done at the end? It is null");
-        Loop first = loops.all().get(0);
-        Promise<LedgerClient> result = first.promise();
-        Futures.whenDone(SameClusterStore.open(store, cluster, first, metrics), first, (same, failure) -> {
-            if (same == null) {
-                result.completeExceptionally(failed(cluster, failure));
-                return;
-            }
-            BookieRegistry registry = new BookieRegistry(same, same.cluster());
-            Futures.whenDone(registry.follow(first), first, (members, refused) -> {
-                if (members == null) {
-                    registry.close();
-                    same.close();
-                    result.completeExceptionally(failed(cluster, refused));
-                    return;
-                }
-                LedgerMetadataStore metadata = new LedgerMetadataStore(same, same.cluster(), entropy);
-                EntryLimit entryLimit = new EntryLimit(config, registry::members);
-                Map<Loop, ClientLoop> homes = new LinkedHashMap<>();
-                for (Loop loop : loops.all()) {
-                    ClientLoop.Connections its = connections.apply(registry, loop);
-                    homes.put(
-                            loop,
-                            home(
-                                    loop,
-                                    its,
-                                    metadata,
-                                    registry,
-                                    config,
-                                    entryLimit,
-                                    config.placement().create(entropy),
-                                    metrics,
-                                    recoveryLimits));
-                }
-                result.complete(new QuorumLedgerClient(
-                        entryLimit, metadata, registry, loops, homes, metrics, List.of(same::close, onClosed)));
-            });
-        });
-        return result;
-    }
-
-    /** What the handles of one loop share. */
-    static ClientLoop home(
-            Loop loop,
-            ClientLoop.Connections connections,
-            LedgerMetadataStore metadata,
-            BookieRegistry registry,
-            ClientConfig config,
-            EntryLimit entryLimit,
-            PlacementPolicy placement,
-            Metrics metrics,
-            RecoveryLimits recoveryLimits) {
-        return new ClientLoop(
-                loop,
-                connections,
-                metadata,
-                config,
-                entryLimit,
-                placement,
-                new Registered(registry),
-                registry::members,
-                new Announced(registry),
-                new ReadMeters(metrics),
-                recoveryLimits);
-    }
-
-    private static LedgerException failed(MetadataUri cluster, @Nullable Throwable failure) {
-        return new LedgerException.MetadataFailed(
-                Outcome.NOT_APPLIED,
-                "the cluster at %s cannot be opened: %s"
-                        .formatted(cluster, failure == null ? "no answer came" : failure.getMessage()),
-                failure);
-    }
-
-    /** What connections want to know of registered bookies. */
-    private record Addresses(BookieRegistry registry, Announced features) implements BookieResolver {
-        @Override
-        public Promise<HostPort> resolve(BookieId bookie, Loop loop) {
-            return registry.resolve(bookie, loop);
-        }
-
-        @Override
-        public long frameBytesMax(BookieId bookie) {
-            RegisteredBookie registered = registry.members().find(bookie);
-            return registered == null ? Long.MAX_VALUE : registered.frameBytesMax();
-        }
-
-        @Override
-        public boolean speaksTls(BookieId bookie) {
-            RegisteredBookie registered = registry.members().find(bookie);
-            return registered != null && registered.speaksOnlyTls();
-        }
-
-        @Override
-        public boolean takesGroups(BookieId bookie) {
-            return features.test(bookie, BookieServiceInfo.GROUP_ADD);
-        }
-    }
-
-    /**
-     * What registered bookies announce, and what those announced last that are off the register: one that has lost its session with the metadata store goes on
-     * serving over the connections it has. Belongs to one loop.
-     */
-    private static final class Announced implements BiPredicate<BookieId, String> {
-        private final BookieRegistry registry;
-        private final Map<BookieId, Set<String>> known = new LinkedHashMap<>();
-        private Membership seen = Membership.UNKNOWN;
-
-        Announced(BookieRegistry registry) {
-            this.registry = registry;
-        }
-
-        @Override
-        public boolean test(BookieId bookie, String feature) {
-            Membership now = registry.members();
-            if (now != seen) {
-                seen = now;
-                known.keySet().removeIf(each -> now.find(each) != null);
-            }
-            Set<String> features = known.get(bookie);
-            if (features == null) {
-                RegisteredBookie registered = now.find(bookie);
-                features = registered == null ? Set.of() : registered.features();
-                known.put(bookie, features);
-            }
-            return features.contains(feature);
-        }
-    }
-
-    /** The registered bookies as placement sees them; belongs to one loop. */
-    private static final class Registered implements Supplier<Candidates> {
-        private final BookieRegistry registry;
-        private Membership seen = Membership.UNKNOWN;
-        private Candidates candidates = Candidates.NONE;
-
-        Registered(BookieRegistry registry) {
-            this.registry = registry;
-        }
-
-        @Override
-        public Candidates get() {
-            Membership now = registry.members();
-            if (now != seen) {
-                seen = now;
-                candidates = candidates.after(now);
-            }
-            return candidates;
-        }
+    @Deprecated
+    public static Promise<LedgerClient> open(ClientConfig config, MetadataUri cluster, MetaStore store, Loops loops, Entropy entropy, RecoveryLimits recoveryLimits, BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections, Runnable onClosed) {
+        return LedgerClientFactory.open(config, cluster, store, loops, entropy, recoveryLimits, connections, onClosed);
     }
 }

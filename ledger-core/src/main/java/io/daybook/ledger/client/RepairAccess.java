@@ -56,9 +56,9 @@ public final class RepairAccess implements AutoCloseable {
                     opened.completeExceptionally(unread);
                     return;
                 }
-                ClientLoop home = LedgerClients.home(
+                ClientLoop home = LedgerClientFactory.home(
                         loop,
-                        LedgerClients.connections(config, transport, metrics).apply(registry, loop),
+                        LedgerClientFactory.connections(config, transport, metrics).apply(registry, loop),
                         new LedgerMetadataStore(same, same.cluster(), entropy),
                         registry,
                         config,

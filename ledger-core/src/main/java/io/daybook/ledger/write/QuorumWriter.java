@@ -1,5 +1,7 @@
 package io.daybook.ledger.write;
 
+import io.daybook.base.exec.Blocking;
+import io.daybook.base.exec.Threads;
 import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.HandOver;
@@ -75,6 +77,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private final Promise<@Nullable LedgerException> ended;
     private final Promise<Void> rollAdvised;
 
+    private @Nullable BackPressure backPressure; // ordered mode only
     private boolean stopOnRefusal; // set before the writer is published
     private volatile @Nullable LedgerException stoppedBy; // the first refusal, with stopOnRefusal
     private volatile LedgerMetadata metadata;
@@ -126,7 +129,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     public static LedgerWriter open(NewLedger made, LedgerOptions options, ClientLoop home) {
         QuorumWriter writer =
                 options.deferredSync() ? new DeferredSyncWriter(made, home) : new QuorumWriter(made, home);
-        writer.stopOnRefusal = options.stopOnRefusal();
+        writer.stopOnRefusal = options.stopOnRefusal() || options.ordered();
+        if (options.ordered()) {
+            writer.backPressure = new BackPressure(writer.progress);
+            writer.ended.thenRun(writer::admitBlocked);
+        }
         home.opened(writer);
         writer.members.check();
         return options.explicitIds() ? new ExplicitIdWriter(writer, home.config()) : writer;
@@ -169,8 +176,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             return promise;
         }
         if (!progress.reserve(bytes)) {
-            payload.release();
-            return CompletableFuture.failedFuture(windowFull(bytes));
+            refusal = awaitSpace(bytes);
+            if (refusal != null) {
+                payload.release();
+                return CompletableFuture.failedFuture(refusal);
+            }
         }
         Promise<Long> promise = ClientPromise.of(loop);
         if (handOver.put(new Handed(payload, bytes, promise)) && !wake(this::onHanded)) {
@@ -187,16 +197,76 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                     "the payload for ledger %s was released before it was appended; an append takes it over"
                             .formatted(ledger));
         }
-        LedgerException first = stoppedBy;
-        if (first != null) {
-            return new LedgerException.HandleClosed(
-                    Outcome.NOT_APPLIED,
-                    "cannot append to ledger %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append in a new ledger"
-                            .formatted(ledger, first.getMessage()));
+        LedgerException stopped = stopped();
+        if (stopped != null) {
+            return stopped;
         }
         return bytes > home.entryLimit().payloadBytesMax()
                 ? noteRefusal(home.entryLimit().refusal(bytes, ledger))
                 : null;
+    }
+
+    /** Returns the failure for an append that follows a refused one, or null if the writer has not stopped. */
+    private @Nullable LedgerException stopped() {
+        LedgerException first = stoppedBy;
+        return first == null ? null : new LedgerException.HandleClosed(
+                    Outcome.NOT_APPLIED,
+                    "cannot append to ledger %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append in a new ledger"
+                            .formatted(ledger, first.getMessage()));
+    }
+
+    /**
+     * Handles an append from another thread that found the window full. In ordered mode, blocks until the loop has
+     * reserved space for the append, unless the calling thread is an I/O thread.
+     *
+     * @return null if the space is reserved, otherwise the failure of the append
+     */
+    private @Nullable LedgerException awaitSpace(int bytes) {
+        BackPressure blocked = backPressure;
+        if (blocked == null || Threads.serving()) {
+            return windowFull(bytes);
+        }
+        Promise<Void> reserved = ClientPromise.of(loop);
+        boolean queued = wake(() -> {
+            blocked.add(bytes, reserved);
+            full = true;
+            afterEvent();
+        });
+        if (!queued) {
+            return loopGone(Outcome.NOT_APPLIED);
+        }
+        try {
+            Blocking.await(reserved, interrupt -> new LedgerException.Interrupted(
+                    Outcome.NOT_APPLIED,
+                    "cannot append to ledger %s: the thread was interrupted while waiting for space in the window".formatted(ledger),
+                    interrupt));
+        } catch (LedgerException.Interrupted interrupted) {
+            return noteRefusal(interrupted);
+        } catch (LedgerException closedOrFailed) {
+            // A loop that ends fails its promises with outcome UNKNOWN, but this entry was never sent.
+return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGone(Outcome.NOT_APPLIED);
+        }
+        // Another thread's append may have stopped the writer in the meantime.
+        LedgerException stopped = stopped();
+        if (stopped != null) {
+            progress.release(bytes);
+            wake(this::afterEvent);
+        }
+        return stopped;
+    }
+
+    /** Wakes the blocked appends that now fit or can no longer succeed. Returns whether none remains blocked. */
+    private boolean admitBlocked() {
+        BackPressure blocked = backPressure;
+        if (blocked == null || blocked.isEmpty()) {
+            return true;
+        }
+        if (protocol.accepts()) {
+            blocked.admit();
+        } else {
+            blocked.failAll(takesNoMore());
+        }
+        return blocked.isEmpty();
     }
 
     private LedgerException noteRefusal(LedgerException refused) {
@@ -409,7 +479,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         progress.inFlight(protocol.pendingEntries(), protocol.pendingBytes());
         publishIds();
         announcer.update(protocol.lastAddConfirmed(), idle());
-        if (full && progress.roomy() && progress.admits(refusedBytes)) {
+        if (full && admitBlocked() && progress.roomy() && progress.admits(refusedBytes)) {
             full = false;
             refusedBytes = 0;
             tellWritable();
@@ -600,7 +670,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         metadata = protocol.metadata();
         announcer.stop();
         LedgerException failure = why.with(Outcome.UNKNOWN);
-        closed.completeExceptionally(failure);
+        closed.completeExceptionally(why.forClose());
         ended.complete(failure instanceof LedgerException.HandleClosed ? null : failure);
         if (!(failure instanceof LedgerException.HandleClosed) && !(failure instanceof LedgerException.NoSuchLedger)) {
             home.traces().keep(trace, "writer");

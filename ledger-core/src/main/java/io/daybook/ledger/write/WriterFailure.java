@@ -14,12 +14,14 @@ import org.jspecify.annotations.Nullable;
  * The exceptions are made once per outcome, since thousands of appends may share them.
  */
 public final class WriterFailure {
-    private final LedgerException unknown;
+    private final Function<Outcome, LedgerException> factory;
+private final LedgerException unknown;
     private final LedgerException applied;
     private final LedgerException notApplied;
 
     private WriterFailure(Function<Outcome, LedgerException> why) {
-        this.unknown = why.apply(Outcome.UNKNOWN);
+        this.factory = why;
+this.unknown = why.apply(Outcome.UNKNOWN);
         this.applied = why.apply(Outcome.APPLIED);
         this.notApplied = why.apply(Outcome.NOT_APPLIED);
     }
@@ -154,5 +156,13 @@ public final class WriterFailure {
             case APPLIED -> applied;
             case NOT_APPLIED -> notApplied;
         };
+    }
+
+    /**
+     * Returns a new exception for a failed close. It must differ from the exception of a failed append, because a
+     * try-with-resources statement cannot add an exception to itself as suppressed.
+     */
+    LedgerException forClose() {
+        return factory.apply(Outcome.UNKNOWN);
     }
 }

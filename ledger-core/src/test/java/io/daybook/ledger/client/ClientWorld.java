@@ -91,7 +91,7 @@ public final class ClientWorld {
 
     /** @param answering where the answers for a loop come */
     public LedgerClient client(ClientConfig config, SimNode node, Loops loops, UnaryOperator<Loop> answering) {
-        return world.await(LedgerClients.open(
+        return world.await(LedgerClientFactory.open(
                 config,
                 URI,
                 node.metaStore(),

@@ -69,7 +69,7 @@ final class WireClientTest {
                 d.frameSizeMax(),
                 wire);
         SimNode node = cluster.world.node(name);
-        return cluster.world.await(LedgerClients.open(
+        return cluster.world.await(LedgerClientFactory.open(
                 config, ClientWorld.URI, node.metaStore(), node.transport(), node.loops("db", 2), node.entropy()));
     }
 

@@ -1,0 +1,304 @@
+package io.daybook.ledger.client;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.Entropy;
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.Transport;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.LedgerException.Outcome;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.BookieServiceInfo;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.placement.Candidates;
+import io.daybook.ledger.placement.PlacementPolicy;
+import io.daybook.ledger.session.ClientLoop;
+import io.daybook.ledger.session.EntryLimit;
+import io.daybook.ledger.session.ReadMeters;
+import io.daybook.ledger.session.RecoveryLimits;
+import io.daybook.ledger.transport.BookieResolver;
+import io.daybook.ledger.transport.ConnectionPool;
+import io.daybook.ledger.transport.PoolConfig;
+import io.daybook.ledger.transport.WireChoice;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles a ledger client from a metadata store, a transport and loops that the caller owns. Servers, tests and the
+ * simulator use this class; applications use {@link LedgerClients#connect(String)}.
+ */
+public final class LedgerClientFactory {
+    private LedgerClientFactory() {}
+
+    /**
+     * Opens a client of an existing cluster; completes on the first of {@code loops}, fails with MetadataFailed when the cluster cannot be
+     * read or was never initialised. The store and the transport stay the caller's, to be closed after the client.
+     *
+     * @param config how to write and read
+     * @param cluster where the cluster is rooted in {@code store}
+     * @param loops loops that ledgers are spread over; connections are made for each of them
+     */
+    public static Promise<LedgerClient> open(
+            ClientConfig config,
+            MetadataUri cluster,
+            MetaStore store,
+            Transport transport,
+            Loops loops,
+            Entropy entropy) {
+        return open(config, cluster, store, transport, loops, entropy, RecoveryLimits.DEFAULT, () -> {});
+    }
+
+    /**
+     * As {@link #open(ClientConfig, MetadataUri, MetaStore, Transport, Loops, Entropy)}, but with other limits.
+     *
+     * @param onClosed the last step of the client's close
+     */
+    public static Promise<LedgerClient> open(
+            ClientConfig config,
+            MetadataUri cluster,
+            MetaStore store,
+            Transport transport,
+            Loops loops,
+            Entropy entropy,
+            RecoveryLimits recoveryLimits,
+            Runnable onClosed) {
+        Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
+        Objects.requireNonNull(transport, "a ledger client needs a transport");
+        Metrics metrics = new Metrics();
+        return open(
+                config,
+                cluster,
+                store,
+                loops,
+                entropy,
+                recoveryLimits,
+                metrics,
+                connections(config, transport, metrics),
+                onClosed);
+    }
+
+    /** Makes the connections of one loop. */
+    static BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections(
+            ClientConfig config, Transport transport, Metrics metrics) {
+        // A laggard's budget comes on top of what windows may have open, so that it is found before a queue is full.
+        long most = Long.MAX_VALUE / 4;
+        DataSize queueSizeMax =
+                DataSize.bytes(Math.min(most, config.windowSize().bytes())
+                        + 2 * Math.min(most, config.bookieBudget().bytes()));
+        PoolConfig pools =
+                PoolConfig.of(config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_HOT, queueSizeMax);
+        return (registry, loop) -> {
+            ConnectionPool pool = new ConnectionPool(
+                    transport, loop, new Addresses(registry, new Announced(registry)), pools, metrics);
+            return new ClientLoop.Connections(pool, pool::close);
+        };
+    }
+
+    /**
+     * The same, over connections of the caller's making.
+     *
+     * @param connections makes those of one loop
+     */
+    public static Promise<LedgerClient> open(
+            ClientConfig config,
+            MetadataUri cluster,
+            MetaStore store,
+            Loops loops,
+            Entropy entropy,
+            RecoveryLimits recoveryLimits,
+            BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections,
+            Runnable onClosed) {
+        return open(config, cluster, store, loops, entropy, recoveryLimits, new Metrics(), connections, onClosed);
+    }
+
+    /**
+     * The same, with the caller's meters.
+     *
+     * @param metrics where the client counts
+     * @param connections makes those of one loop
+     */
+    static Promise<LedgerClient> open(
+            ClientConfig config,
+            MetadataUri cluster,
+            MetaStore store,
+            Loops loops,
+            Entropy entropy,
+            RecoveryLimits recoveryLimits,
+            Metrics metrics,
+            BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections,
+            Runnable onClosed) {
+        Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
+        Objects.requireNonNull(cluster, "which cluster? Its metadata URI is null");
+        Objects.requireNonNull(store, "a ledger client needs a metadata store");
+        Objects.requireNonNull(entropy, "a ledger client needs a source of random numbers, such as SecureEntropy");
+        Objects.requireNonNull(recoveryLimits, "a ledger client needs limits, such as RecoveryLimits.DEFAULT");
+        Objects.requireNonNull(connections, "a ledger client needs connections");
+        Objects.requireNonNull(onClosed, "what is to be done at the end? It is null");
+        Loop first = loops.all().get(0);
+        Promise<LedgerClient> result = first.promise();
+        Futures.whenDone(SameClusterStore.open(store, cluster, first, metrics), first, (same, failure) -> {
+            if (same == null) {
+                result.completeExceptionally(openFailure(cluster, failure));
+                return;
+            }
+            BookieRegistry registry = new BookieRegistry(same, same.cluster());
+            Futures.whenDone(registry.follow(first), first, (members, refused) -> {
+                if (members == null) {
+                    registry.close();
+                    same.close();
+                    result.completeExceptionally(openFailure(cluster, refused));
+                    return;
+                }
+                LedgerMetadataStore metadata = new LedgerMetadataStore(same, same.cluster(), entropy);
+                EntryLimit entryLimit = new EntryLimit(config, registry::members);
+                Map<Loop, ClientLoop> homes = new LinkedHashMap<>();
+                for (Loop loop : loops.all()) {
+                    ClientLoop.Connections its = connections.apply(registry, loop);
+                    homes.put(
+                            loop,
+                            home(
+                                    loop,
+                                    its,
+                                    metadata,
+                                    registry,
+                                    config,
+                                    entryLimit,
+                                    config.placement().create(entropy),
+                                    metrics,
+                                    recoveryLimits));
+                }
+                result.complete(new QuorumLedgerClient(
+                        entryLimit, metadata, registry, loops, homes, metrics, List.of(same::close, onClosed)));
+            });
+        });
+        return result;
+    }
+
+    /** What the handles of one loop share. */
+    static ClientLoop home(
+            Loop loop,
+            ClientLoop.Connections connections,
+            LedgerMetadataStore metadata,
+            BookieRegistry registry,
+            ClientConfig config,
+            EntryLimit entryLimit,
+            PlacementPolicy placement,
+            Metrics metrics,
+            RecoveryLimits recoveryLimits) {
+        return new ClientLoop(
+                loop,
+                connections,
+                metadata,
+                config,
+                entryLimit,
+                placement,
+                new Registered(registry),
+                registry::members,
+                new Announced(registry),
+                new ReadMeters(metrics),
+                recoveryLimits);
+    }
+
+    static LedgerException openFailure(MetadataUri cluster, @Nullable Throwable failure) {
+        return new LedgerException.MetadataFailed(
+                Outcome.NOT_APPLIED,
+                "the cluster at %s cannot be opened: %s"
+                        .formatted(cluster, failure == null ? "no answer came" : failure.getMessage()),
+                failure);
+    }
+
+    /** What connections want to know of registered bookies. */
+    private record Addresses(BookieRegistry registry, Announced features) implements BookieResolver {
+        @Override
+        public Promise<HostPort> resolve(BookieId bookie, Loop loop) {
+            return registry.resolve(bookie, loop);
+        }
+
+        @Override
+        public long frameBytesMax(BookieId bookie) {
+            RegisteredBookie registered = registry.members().find(bookie);
+            return registered == null ? Long.MAX_VALUE : registered.frameBytesMax();
+        }
+
+        @Override
+        public boolean speaksTls(BookieId bookie) {
+            RegisteredBookie registered = registry.members().find(bookie);
+            return registered != null && registered.speaksOnlyTls();
+        }
+
+        @Override
+        public boolean takesGroups(BookieId bookie) {
+            return features.test(bookie, BookieServiceInfo.GROUP_ADD);
+        }
+    }
+
+    /**
+     * What registered bookies announce, and what those announced last that are off the register: one that has lost its session with the metadata store goes on
+     * serving over the connections it has. Belongs to one loop.
+     */
+    private static final class Announced implements BiPredicate<BookieId, String> {
+        private final BookieRegistry registry;
+        private final Map<BookieId, Set<String>> known = new LinkedHashMap<>();
+        private Membership seen = Membership.UNKNOWN;
+
+        Announced(BookieRegistry registry) {
+            this.registry = registry;
+        }
+
+        @Override
+        public boolean test(BookieId bookie, String feature) {
+            Membership now = registry.members();
+            if (now != seen) {
+                seen = now;
+                known.keySet().removeIf(each -> now.find(each) != null);
+            }
+            Set<String> features = known.get(bookie);
+            if (features == null) {
+                RegisteredBookie registered = now.find(bookie);
+                features = registered == null ? Set.of() : registered.features();
+                known.put(bookie, features);
+            }
+            return features.contains(feature);
+        }
+    }
+
+    /** The registered bookies as placement sees them; belongs to one loop. */
+    private static final class Registered implements Supplier<Candidates> {
+        private final BookieRegistry registry;
+        private Membership seen = Membership.UNKNOWN;
+        private Candidates candidates = Candidates.NONE;
+
+        Registered(BookieRegistry registry) {
+            this.registry = registry;
+        }
+
+        @Override
+        public Candidates get() {
+            Membership now = registry.members();
+            if (now != seen) {
+                seen = now;
+                candidates = candidates.after(now);
+            }
+            return candidates;
+        }
+    }
+}
