@@ -3,20 +3,21 @@ package io.daybook.ledger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name of a bookie in metadata, stable when its address changes (R2).
+ * The identifier of a bookie in metadata. It stays the same when the bookie's address changes.
  *
- * @param value one or more of the characters stock BookKeeper allows, and not {@code readonly}
+ * @param value one or more of the characters that Apache BookKeeper allows in a bookie id; the word {@code readonly} is
+ *     reserved
  */
 public record BookieId(String value) implements Comparable<BookieId> {
 
     public BookieId {
         if (!valid(value)) {
             throw new IllegalArgumentException("'" + value
-                    + "' is not a bookie id: use letters, digits, '-', '_', '.' and ':', and not the word readonly");
+                    + "' is not a valid bookie id: use letters, digits, '-', '_', '.' and ':'; the word readonly is reserved");
         }
     }
 
-    /** Whether {@code text} may be a bookie id. */
+    /** Returns whether {@code text} is a valid bookie id. */
     public static boolean valid(String text) {
         if (text.isEmpty() || text.equalsIgnoreCase("readonly")) {
             return false;
@@ -36,7 +37,10 @@ public record BookieId(String value) implements Comparable<BookieId> {
         return true;
     }
 
-    /** Written out, since each add compares ids several times, and the one that a record is given is slow until it is compiled. */
+    /**
+     * Compares by value. Implemented by hand because every add compares ids several times, and the generated method of
+     * a record is slow until the JIT has compiled it.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other == this || other instanceof BookieId id && value.equals(id.value);

@@ -7,28 +7,29 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a ledger came to its end, for people who look at its record later; nothing that is safe depends on it. Kept under {@link #KEY} among the custom pairs
- * of the record, where stock software does not look and whence it removes nothing.
+ * How a ledger was closed. The reason is informational, and correctness does not depend on it. It is stored under
+ * {@link #KEY} in the ledger's custom metadata, which Apache BookKeeper ignores and preserves.
  */
 public enum CloseReason {
-    /** Its writer closed it (T3). */
+    /** The writer closed the ledger. */
     CLEAN,
-    /** A recovery found its end (T5). */
+    /** Ledger recovery determined the last entry and closed the ledger. */
     RECOVERED,
-    /** An operator had it closed although copies could not be asked for. */
+    /** An operator forced the ledger to close although some replicas were unavailable. */
     FORCED;
 
+    /** The custom metadata key under which the reason is stored. */
     public static final String KEY = "daybook.close";
 
     private final byte[] text = name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
 
-    /** Lower case, as it is written. */
+    /** Returns the name in lower case, as it is stored. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The reason in the custom pairs of a record; null if there is none, or none we know. */
+    /** Returns the reason stored in a ledger's custom metadata, or null if it is absent or not recognized. */
     public static @Nullable CloseReason of(Map<String, byte[]> custom) {
         byte[] found = custom.get(KEY);
         for (CloseReason reason : values()) {
@@ -39,7 +40,7 @@ public enum CloseReason {
         return null;
     }
 
-    /** Puts this reason among custom pairs. */
+    /** Stores this reason in custom metadata. */
     void putInto(Map<String, byte[]> custom) {
         custom.put(KEY, text);
     }

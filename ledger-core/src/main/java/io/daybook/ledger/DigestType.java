@@ -1,14 +1,14 @@
 package io.daybook.ledger;
 
-/** How entries are protected; the numbers are those of stock ledger metadata. */
+/** The checksum that protects the entries of a ledger. The types are those of Apache BookKeeper. */
 public enum DigestType {
-    /** CRC-32 in eight bytes. */
+    /** CRC-32, stored in eight bytes. */
     CRC32(1, 8),
-    /** HMAC-SHA1 keyed from the password, twenty bytes; called MAC in stock client APIs. */
+    /** HMAC-SHA1 with a key derived from the password, stored in twenty bytes. BookKeeper's client API calls it MAC. */
     HMAC(2, 20),
-    /** CRC-32C in four bytes: the default. */
+    /** CRC-32C, stored in four bytes. This is the default. */
     CRC32C(3, 4),
-    /** Nothing. */
+    /** No checksum. */
     DUMMY(4, 0);
 
     private final int number;
@@ -19,12 +19,12 @@ public enum DigestType {
         this.size = size;
     }
 
-    /** The number in ledger metadata. */
+    /** Returns the number that represents this type in ledger metadata. */
     public int number() {
         return number;
     }
 
-    /** Bytes of a digest. */
+    /** Returns the size of a digest in bytes. */
     public int size() {
         return size;
     }

@@ -3,10 +3,10 @@ package io.daybook.ledger;
 import java.util.List;
 
 /**
- * Entries of a ledger that share one list of bookies.
+ * A consecutive range of a ledger's entries that share one ensemble. The range ends where the next fragment starts.
  *
- * @param firstEntry id of the first entry
- * @param bookies the ensemble in slot order, all distinct
+ * @param firstEntry the id of the first entry
+ * @param bookies the ensemble in slot order, without duplicates
  */
 public record Fragment(long firstEntry, List<BookieId> bookies) {
 

@@ -7,39 +7,68 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Creates, opens, recovers and deletes ledgers.
+ * A connection to a cluster that creates, opens, recovers and deletes ledgers. Obtain one with
+ * {@code LedgerClients.connect}, and share it within the application.
  *
- * <p><b>Threads.</b> Safe from any thread. Futures complete on the loop of the ledger; a stage that takes long belongs
- * on the application's own executor. They fail with {@link LedgerException} only.
+ * <p>Thread safety: safe from any thread. Futures complete on one of the client's I/O threads, so a callback must not
+ * block; run slow work on your own executor. Futures fail only with {@link LedgerException}. Any of them can fail with
+ * {@link LedgerException.MetadataFailed} if ZooKeeper is unavailable, or with {@link LedgerException.HandleClosed} if
+ * the client is closed.
  *
- * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
- * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
+ * <p>Applications must not implement this interface. Later releases add methods, and their default implementations may
+ * only report that the operation is unsupported.
  */
 public interface LedgerClient extends AutoCloseable {
 
-    /** Makes a new ledger and the only handle that will ever append to it (R1). */
+    /**
+     * Creates a ledger. The returned writer is the only one that can ever append to it. The future fails with
+     * {@link LedgerException.NotEnoughBookies} if too few bookies are writable for the ensemble.
+     *
+     * @param options the replication, password and writer mode, such as {@link LedgerOptions#ORDERED}
+     * @return a future of the writer
+     * @throws IllegalArgumentException if the ensemble has more than 64 bookies
+     */
     CompletableFuture<LedgerWriter> create(LedgerOptions options);
 
     /**
-     * Opens for reading without disturbing a writer: entries up to the last confirmed one can be read, and followed.
-     * Fails with NoSuchLedger, Unauthorized, MetadataUnavailable.
+     * Opens a ledger for reading without fencing its writer. The reader can read up to the last add confirmed (LAC) and
+     * can tail new entries. The future fails with {@link LedgerException.NoSuchLedger}, or with
+     * {@link LedgerException.Unauthorized} if the password is wrong.
+     *
+     * @param ledger the id of the ledger
+     * @param options the ledger's password
+     * @return a future of the reader
      */
     CompletableFuture<LedgerReader> open(LedgerId ledger, OpenOptions options);
 
     /**
-     * Takes a ledger over: fences its writer, decides the definitive last entry, closes it, and opens it for reading. Idempotent,
-     * and safe for several callers at once, who all get the same end. May be retried after any failure.
+     * Fences the ledger's writer, determines the last entry, closes the ledger and opens it for reading. A ledger that
+     * is already closed is only opened.
+     *
+     * <p>This call is idempotent and can be retried after any failure. Concurrent callers all get the same last entry.
+     * The future fails in the same cases as that of {@link #open}, and with {@link LedgerException.RecoveryUndecided}
+     * if too few bookies respond.
+     *
+     * @param ledger the id of the ledger
+     * @param options the ledger's password
+     * @return a future of a reader of the closed ledger
      */
     CompletableFuture<LedgerReader> openAndRecover(LedgerId ledger, OpenOptions options);
 
     /**
-     * Tells whether an append whose outcome is UNKNOWN is in the ledger: takes the ledger over and compares (R58). Completes with APPLIED or
-     * NOT_APPLIED, and with the same for all time; fails as {@link #openAndRecover} does, and may then be called again.
+     * Determines whether an append that failed with outcome {@code UNKNOWN} is in the ledger. This fences and closes
+     * the ledger, so the result never changes. The future fails in the same cases as that of {@link #openAndRecover},
+     * and the call can then be retried.
      *
-     * @param entryId what the append was to be: its explicit id, or its place in the order of calls from 0 on
+     * @param ledger the id of the ledger
+     * @param entryId the id that the append would have had: its explicit id, or its position among the accepted
+     *     appends, counted from 0
+     * @param options the ledger's password
+     * @return a future of {@code APPLIED} or {@code NOT_APPLIED}
+     * @throws IllegalArgumentException if {@code entryId} is negative
      */
     default CompletableFuture<LedgerException.Outcome> resolve(LedgerId ledger, long entryId, OpenOptions options) {
-        Check.argument(entryId >= 0, "no append can have had the entry id %s: ids start at 0", entryId);
+        Check.argument(entryId >= 0, "the entry id is %s but must be 0 or more", entryId);
         return openAndRecover(ledger, options).thenApply(reader -> {
             long last = reader.lastAddConfirmed();
             reader.close();
@@ -48,60 +77,84 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
-     * Deletes a ledger, sealing it first by recovery if it is not closed (R64). Idempotent: a ledger that does not exist counts
-     * as deleted.
+     * Deletes a ledger. A ledger that is not closed is recovered first, which fences its writer. This call is
+     * idempotent: it succeeds if the ledger does not exist. Otherwise the future fails in the same cases as that of
+     * {@link #openAndRecover}.
+     *
+     * @param ledger the id of the ledger
+     * @param options the ledger's password
      */
     CompletableFuture<Void> delete(LedgerId ledger, OpenOptions options);
 
     /**
-     * As {@link #delete}, but for a ledger that cannot be sealed: where recovery ends with RecoveryUndecided, because too many of its bookies are gone, it is
-     * deleted as it stands (R64). Its writer, should there still be one, is not told; bookies learn of the deletion and refuse it. Any other failure of the
-     * recovery fails this, too.
+     * Deletes a ledger even if it cannot be recovered because too many of its bookies are gone. Where {@link #delete}
+     * would fail with {@link LedgerException.RecoveryUndecided}, this call deletes the ledger without closing it. A
+     * writer that is still running is not notified; bookies reject its appends once they learn of the deletion. Any
+     * other recovery failure also fails this call.
+     *
+     * @param ledger the id of the ledger
+     * @param options the ledger's password
      */
     CompletableFuture<Void> deleteUnrecoverable(LedgerId ledger, OpenOptions options);
 
-    /** The metadata record as it stands. Fails with NoSuchLedger. */
+    /**
+     * Reads a ledger's current metadata. The future fails with {@link LedgerException.NoSuchLedger} if the ledger does
+     * not exist.
+     *
+     * @param ledger the id of the ledger
+     */
     CompletableFuture<LedgerMetadata> metadata(LedgerId ledger);
 
     /**
-     * Which confirmed entries of a ledger may lack copies, as its writer noted it (R45); by fragment, slot and entry. Empty if nothing is noted,
-     * also when there is no such ledger.
+     * Reads the ranges of confirmed entries that the ledger's writer reported as possibly under-replicated.
+     *
+     * @param ledger the id of the ledger
+     * @return a future of the hints, sorted by fragment, slot and entry; empty if there are none or the ledger does not
+     *     exist
      */
     CompletableFuture<List<RepairHint>> repairHints(LedgerId ledger);
 
     /**
-     * How the ledger came to its bookies and its end: what recoveries decided, and writers that changed bookies or did not close it themselves (R98). Lines of
-     * text, the oldest first: a time and who decided, then the decisions, indented. The newest few dozen lines that could be kept, those of this client
-     * included; empty if there are none, as when
-     * a ledger was written and closed without trouble.
+     * Reads a ledger's diagnostic trace. The trace lists the decisions of recoveries, and of writers that changed the
+     * ensemble or did not close the ledger themselves. Each section has a line with the time and the author, followed
+     * by the indented decisions. Only the latest few dozen lines are kept, on a best-effort basis, including those of
+     * this client.
+     *
+     * @param ledger the id of the ledger
+     * @return a future of the lines, oldest first; empty if the ledger was written and closed without incident
      */
     default CompletableFuture<List<String>> decisions(LedgerId ledger) {
-        return CompletableFuture.completedFuture(List.of()); // a client that keeps none has none
+        return CompletableFuture.completedFuture(List.of());
     }
 
-    /** Ids of all ledgers in ascending order; complete, or failed. */
+    /** Lists the ids of all ledgers in ascending order. The future fails instead of returning a partial list. */
     CompletableFuture<List<LedgerId>> list();
 
     /**
-     * What this client counts: docs/streams.md has the names. Among them are {@code daybook.client.read.damaged}, copies that failed their digest wherever one was met, and {@code
-     * daybook.client.read.lost}, reads of confirmed entries that no bookie has (R62).
+     * Returns this client's metrics, which are described in docs/metrics.md. They include
+     * {@code daybook.client.read.damaged}, the number of replicas that failed digest verification, and
+     * {@code daybook.client.read.lost}, the number of reads of confirmed entries that no bookie has.
      */
     default Metrics metrics() {
-        return new Metrics(); // a client that counts nothing has no meters
+        return new Metrics();
     }
 
-    /** The loops that ledgers are spread over. */
+    /** Returns the event loops over which this client distributes its ledgers. */
     Loops loops();
 
     /**
-     * Largest payload of one entry, in bytes; an append above it is refused before anything is sent. It changes when bookies come, go or start again with another
-     * limit.
+     * Returns the maximum payload size of an entry, in bytes. A larger append is refused before anything is sent. The
+     * limit can change when bookies join, leave, or restart with a different frame size limit.
      */
     int payloadBytesMax();
 
     /**
-     * Closes connections; appends in flight fail with outcome UNKNOWN. Waits up to three seconds for copies that a slow bookie still lacks, and notes what it did not
-     * get, for repair. Closing twice is harmless. In a stage on one of the client's threads it returns at once, and the rest is done behind it.
+     * Closes the client's writers, readers and connections. Open ledgers stay open, and appends in flight fail with
+     * outcome {@code UNKNOWN}.
+     *
+     * <p>This call waits up to three seconds for slow bookies to store their replicas, and records the missing ones for
+     * repair. On one of the client's I/O threads it returns immediately and finishes in the background. Closing again
+     * has no effect.
      */
     @Override
     void close();

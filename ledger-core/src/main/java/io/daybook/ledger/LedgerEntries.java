@@ -3,7 +3,12 @@ package io.daybook.ledger;
 import java.util.Iterator;
 import java.util.List;
 
-/** Consecutive entries of a read, in id order. Owns them: {@link #close()} releases all. */
+/**
+ * The result of a read: consecutive entries in id order. The entries hold pooled memory, so the caller must
+ * {@link #close()} the result.
+ *
+ * @param entries the entries, which this object owns
+ */
 public record LedgerEntries(List<LedgerEntry> entries) implements Iterable<LedgerEntry>, AutoCloseable {
 
     public LedgerEntries {
@@ -19,6 +24,7 @@ public record LedgerEntries(List<LedgerEntry> entries) implements Iterable<Ledge
         return entries.stream().map(LedgerEntry::bytes).toList();
     }
 
+    /** Returns the number of entries. */
     public int size() {
         return entries.size();
     }
@@ -28,6 +34,7 @@ public record LedgerEntries(List<LedgerEntry> entries) implements Iterable<Ledge
         return entries.iterator();
     }
 
+    /** Releases the payloads of all entries. */
     @Override
     public void close() {
         entries.forEach(LedgerEntry::close);

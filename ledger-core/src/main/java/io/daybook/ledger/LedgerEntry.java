@@ -5,7 +5,10 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
- * One entry as read and verified. Owns its payload; whoever gets the entry releases it with {@link #close()}. Safe from any thread.
+ * An entry that was read from a ledger and passed digest verification. Its payload is pooled memory, so the receiver
+ * must {@link #close()} the entry.
+ *
+ * <p>Thread safety: safe from any thread.
  */
 public final class LedgerEntry implements AutoCloseable {
     private static final AtomicIntegerFieldUpdater<LedgerEntry> CLOSED =
@@ -16,62 +19,67 @@ public final class LedgerEntry implements AutoCloseable {
     private final long lastAddConfirmed;
     private final long length;
     private final ByteBuf payload;
-    private volatile int closed; // 1 once it is
+    // 0 while open, 1 once closed.
+    private volatile int closed;
 
     /**
-     * Takes {@code payload} over.
+     * Creates an entry and takes ownership of {@code payload}.
      *
-     * @param ledgerId ledger it belongs to
-     * @param entryId its id, from 0
-     * @param lastAddConfirmed the confirmed id its writer knew when it sent the entry, −1 if none
-     * @param length payload bytes of the ledger up to and including this entry
-     * @param payload the bytes the application appended
+     * @param ledgerId the id of the ledger
+     * @param entryId the id of the entry, counted from 0
+     * @param lastAddConfirmed the writer's last add confirmed when it sent the entry, or -1 if there was none
+     * @param length the total payload bytes of the ledger up to and including this entry
+     * @param payload the bytes that the application appended
      */
     public LedgerEntry(long ledgerId, long entryId, long lastAddConfirmed, long length, ByteBuf payload) {
         this.ledgerId = ledgerId;
         this.entryId = entryId;
         this.lastAddConfirmed = lastAddConfirmed;
         this.length = length;
-        this.payload = Objects.requireNonNull(payload, "an entry needs a payload, if an empty one");
+        this.payload = Objects.requireNonNull(payload, "payload must not be null");
     }
 
-    /** Ledger it belongs to. */
+    /** Returns the id of the ledger. */
     public long ledgerId() {
         return ledgerId;
     }
 
-    /** Its id, from 0. */
+    /** Returns the id of the entry. The first entry of a ledger has id 0. */
     public long entryId() {
         return entryId;
     }
 
-    /** The confirmed id its writer knew when it sent the entry, −1 if none. */
+    /** Returns the writer's last add confirmed at the time when it sent this entry, or -1 if there was none. */
     public long lastAddConfirmed() {
         return lastAddConfirmed;
     }
 
-    /** Payload bytes of the ledger up to and including this entry. */
+    /** Returns the total payload bytes of the ledger up to and including this entry. */
     public long length() {
         return length;
     }
 
-    /** The bytes the application appended, valid until this is closed. */
+    /** Returns the payload without copying it. The buffer is valid until this entry is closed; do not release it. */
     public ByteBuf payload() {
         return payload;
     }
 
-    /** The payload as a new array. */
+    /**
+     * Returns a copy of the payload, which remains valid after {@link #close()}.
+     *
+     * @throws IllegalStateException if this entry is closed
+     */
     public byte[] bytes() {
         if (closed != 0) {
             throw new IllegalStateException(
-                    "entry %d of ledger %d was closed; read its bytes before".formatted(entryId, ledgerId));
+                    "entry %d of ledger %d was closed; read its bytes before closing it".formatted(entryId, ledgerId));
         }
         byte[] copy = new byte[payload.readableBytes()];
         payload.getBytes(payload.readerIndex(), copy);
         return copy;
     }
 
-    /** Releases the payload. Closing twice is harmless: the memory may be another entry's by then. */
+    /** Releases the payload. Closing again has no effect. */
     @Override
     public void close() {
         if (CLOSED.compareAndSet(this, 0, 1)) {

@@ -4,7 +4,10 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
 
-/** Why an operation on a ledger failed. */
+/**
+ * The failure of a ledger operation. The subclass says what happened, {@link #advice()} says what to do, and
+ * {@link #outcome()} says whether the operation took effect.
+ */
 public abstract sealed class LedgerException extends DaybookException {
     private static final long serialVersionUID = 1;
 
@@ -15,24 +18,25 @@ public abstract sealed class LedgerException extends DaybookException {
         this.outcome = outcome;
     }
 
-    /** What is known of the effect of the failed call (R58); NOT_APPLIED for calls without effect. */
+    /** Returns whether the failed operation took effect. Operations without side effects report {@code NOT_APPLIED}. */
     public final Outcome outcome() {
         return outcome;
     }
 
-    /** Whether a failed append may still turn up in the ledger. */
+    /** Whether the entry of a failed append is in the ledger. */
     public enum Outcome {
-        /** It is not in the ledger and never will be. */
+        /** The entry is not in the ledger and never will be. */
         NOT_APPLIED,
         /**
-         * It may be. {@link LedgerClient#resolve} tells, by opening with recovery; to append it elsewhere before knowing may make it exist twice (R58).
+         * The entry may be in the ledger. Call {@link LedgerClient#resolve} to find out; appending it to another ledger
+         * first can duplicate it.
          */
         UNKNOWN,
-        /** It is in the sealed ledger. */
+        /** The entry is in the closed ledger. */
         APPLIED
     }
 
-    /** A newer owner has taken the ledger over. */
+    /** The writer can no longer append, because another client has recovered or deleted the ledger. */
     public static final class Fenced extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -41,7 +45,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** There is no such ledger. */
+    /** The ledger does not exist. */
     public static final class NoSuchLedger extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -50,7 +54,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** The entry lies beyond the end, or beyond what is confirmed. */
+    /** The entry is beyond the end of a closed ledger, or beyond the last add confirmed of an open one. */
     public static final class NoSuchEntry extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -59,7 +63,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** Too few usable bookies; the message says which were excluded and why. */
+    /** Too few bookies are usable. The message says which bookies were excluded and why. */
     public static final class NotEnoughBookies extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -68,7 +72,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** No answer in time. */
+    /** No response arrived before the timeout. */
     public static final class TimedOut extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -77,7 +81,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** The password is not the ledger's. */
+    /** The password is wrong, or a bookie denied access to the ledger. */
     public static final class Unauthorized extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -86,7 +90,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** No replica could deliver now, but one may later. */
+    /** No replica could be read. A retry may succeed. */
     public static final class ReadFailed extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -95,7 +99,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** Every replica is certain not to have a confirmed entry, or has a damaged one. */
+    /** A confirmed entry is lost: every bookie of its write set either definitely lacks it or has a corrupt copy. */
     public static final class DataLost extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -104,7 +108,10 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** Recovery could not decide the end: too many bookies of a write set gave no certain answer. Retry later. */
+    /**
+     * Recovery could not determine the last entry, because too many bookies gave no definite response. Retry when more
+     * bookies are up.
+     */
     public static final class RecoveryUndecided extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -113,7 +120,10 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** Somebody else sealed the ledger at another end than the writer's; the handle adopted it. */
+    /**
+     * Another client closed the ledger while this writer was still using it. The writer's metadata shows the final last
+     * entry.
+     */
     public static final class SealedByOther extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -122,7 +132,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** The handle or the client was closed. */
+    /** The writer, reader or client was closed, or the writer has stopped after refusing an append. */
     public static final class HandleClosed extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -131,7 +141,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** The window of entries or bytes in flight is full; wait until the writer is writable. */
+    /** The writer has too many entries or bytes in flight. Wait until {@link LedgerWriter#writable()} is true. */
     public static final class WindowFull extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -140,7 +150,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** An append named an id that an earlier one had (R40); the handle lives on. */
+    /** An append used an explicit entry id that was used before. The writer remains usable. */
     public static final class DuplicateEntry extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -149,7 +159,7 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** The payload is larger than an entry may be. */
+    /** The payload exceeds the maximum entry size; see {@link LedgerClient#payloadBytesMax()}. */
     public static final class TooLarge extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -157,13 +167,13 @@ public abstract sealed class LedgerException extends DaybookException {
             this(Outcome.NOT_APPLIED, message);
         }
 
-        /** Of an entry that was sent before it was known. */
+        /** Creates the exception for an entry that was sent before the bookies' limit was known. */
         public TooLarge(Outcome outcome, String message) {
             super(Advice.GIVE_UP, outcome, message, null);
         }
     }
 
-    /** The metadata store cannot be asked, or what it holds cannot be read. */
+    /** The metadata store is unavailable, or the stored metadata cannot be parsed. */
     public static final class MetadataFailed extends LedgerException {
         private static final long serialVersionUID = 1;
 
@@ -172,7 +182,10 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
-    /** A bookie refused the request as malformed, or a rule of the protocol was found broken: the handle ended. */
+    /**
+     * A bookie rejected a request as malformed, or the client detected a violated protocol invariant. The writer or
+     * reader has ended.
+     */
     public static final class ProtocolBroken extends LedgerException {
         private static final long serialVersionUID = 1;
 

@@ -1,15 +1,15 @@
 package io.daybook.ledger;
 
 /**
- * Identifies a ledger for ever within a cluster (R3).
+ * The identifier of a ledger. A cluster never reuses an id.
  *
- * @param value 0 or more
+ * @param value the id, 0 or more
  */
 public record LedgerId(long value) implements Comparable<LedgerId> {
 
     public LedgerId {
         if (value < 0) {
-            throw new IllegalArgumentException("a ledger id is 0 or more, not " + value);
+            throw new IllegalArgumentException("a ledger id must be 0 or more, not " + value);
         }
     }
 

@@ -8,23 +8,24 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared record of one ledger. Format: docs/formats/metadata.md, section 3. Immutable; the {@code with…} methods make the next record.
+ * The metadata of a ledger, as stored in ZooKeeper. Instances are immutable; the {@code with…} methods return a
+ * modified copy and do not write to the store. The format is described in docs/formats/metadata.md.
  *
- * @param replication fixed at creation
- * @param digestType fixed at creation
- * @param password in clear, as stock metadata keeps it
- * @param state where the ledger is in its life
- * @param fragments ascending by first entry, the first at 0 (R5)
- * @param lastEntry last entry id when CLOSED (−1 if empty), else −1
- * @param length payload bytes when CLOSED, else 0
- * @param createdMillis creation time, ms since the epoch
- * @param createdMillisStored whether the record itself holds the creation time
- * @param hasPassword whether the record holds digest type and password; ancient ones do not
- * @param formatVersion 1 to 3: the format it was read in and is rewritten in
- * @param creationToken tells our own creation from another's after a lost reply; 0 if unknown
- * @param custom caller's key-value pairs, sorted by key; values not to be changed
- * @param unknown what a newer version wrote and we cannot read, in a form of {@code ledger.metadata}'s own; kept through
- *     every rewrite, not to be changed
+ * @param replication the ensemble size and quorums, fixed at creation
+ * @param digestType the checksum of the entries, fixed at creation
+ * @param password the password, which is stored in plaintext as in Apache BookKeeper
+ * @param state whether the ledger is open, in recovery or closed
+ * @param fragments the fragments in ascending order; the first starts at entry 0
+ * @param lastEntry the id of the last entry, or -1 if the ledger is empty or not closed
+ * @param length the total payload bytes, or 0 if the ledger is not closed
+ * @param createdMillis the creation time in milliseconds since the epoch
+ * @param createdMillisStored whether the creation time is part of the stored metadata
+ * @param hasPassword whether the stored metadata includes the digest type and password; very old ledgers lack them
+ * @param formatVersion the format, 1 to 3, in which the metadata was read and will be rewritten
+ * @param creationToken a value by which the creator recognizes its own ledger after a lost response, or 0 if unknown
+ * @param custom the application's key-value pairs, sorted by key; the values must not be modified
+ * @param unknown fields written by a newer version, in an internal encoding; every update preserves them, and they must
+ *     not be modified
  */
 public record LedgerMetadata(
         Replication replication,
@@ -42,12 +43,15 @@ public record LedgerMetadata(
         Map<String, byte[]> custom,
         byte[] unknown) {
 
-    /** The newest format, which new ledgers are written in. */
+    /** The newest metadata format, which is used for new ledgers. */
     public static final int NEWEST_FORMAT = 3;
 
     private static final int FIRST_FORMAT_WITH_CUSTOM = 2;
 
-    /** Name of the custom pair that says in which namespace a ledger is: those of streams have it, and others can. Roles on bookies may depend on it. */
+    /**
+     * The custom metadata key that holds the ledger's namespace. The ledgers of streams always have it, and other
+     * ledgers may. Bookies can use it for authorization.
+     */
     public static final String NAMESPACE = "daybook.namespace";
 
     public LedgerMetadata {
@@ -65,14 +69,14 @@ public record LedgerMetadata(
                     i == 0 ? -1 : fragments.get(i - 1).firstEntry());
             Check.argument(
                     f.bookies().size() == replication.ensemble(),
-                    "the fragment at %s names %s bookies, not %s",
+                    "the fragment at entry %s lists %s bookies, but the ensemble size is %s",
                     f.firstEntry(),
                     f.bookies().size(),
                     replication.ensemble());
         }
     }
 
-    /** A record with nothing unknown in it. */
+    /** Creates metadata without unknown fields. */
     public LedgerMetadata(
             Replication replication,
             DigestType digestType,
@@ -104,7 +108,18 @@ public record LedgerMetadata(
                 new byte[0]);
     }
 
-    /** The record of a new ledger. */
+    /**
+     * Returns the metadata of a new, open ledger.
+     *
+     * @param replication the ensemble size and quorums
+     * @param digestType the checksum of the entries
+     * @param password the ledger's password
+     * @param ensemble the bookies of the first fragment
+     * @param createdMillis the creation time in milliseconds since the epoch
+     * @param creationToken the creator's token, or 0
+     * @param custom the application's key-value pairs
+     * @throws IllegalArgumentException if the number of bookies differs from the ensemble size
+     */
     public static LedgerMetadata open(
             Replication replication,
             DigestType digestType,
@@ -129,16 +144,17 @@ public record LedgerMetadata(
                 custom);
     }
 
+    /** Returns whether the ledger is closed, which makes its last entry and length final. */
     public boolean closed() {
         return state == LedgerState.CLOSED;
     }
 
-    /** The fragment that new entries go to. */
+    /** Returns the last fragment, which receives new entries while the ledger is open. */
     public Fragment lastFragment() {
         return fragments.get(fragments.size() - 1);
     }
 
-    /** The fragment of {@code entryId}: the one with the greatest first entry at or below it. */
+    /** Returns the fragment that contains {@code entryId}. */
     public Fragment fragmentOf(long entryId) {
         int low = 0;
         int high = fragments.size() - 1;
@@ -153,18 +169,29 @@ public record LedgerMetadata(
         return fragments.get(low);
     }
 
-    /** This record with another state, not CLOSED. */
+    /**
+     * Returns a copy with a different state.
+     *
+     * @throws IllegalArgumentException if the state is {@code CLOSED}; use {@link #withClosed(long, long)} instead
+     */
     public LedgerMetadata withState(LedgerState next) {
-        Check.argument(next != LedgerState.CLOSED, "closing needs a last entry");
+        Check.argument(next != LedgerState.CLOSED, "the CLOSED state requires a last entry; use withClosed");
         return copy(next, fragments, -1, 0, creationToken, custom);
     }
 
-    /** This record with other fragments. */
+    /**
+     * Returns a copy with different fragments.
+     *
+     * @throws IllegalArgumentException if the fragments do not ascend from entry 0 or do not match the ensemble size
+     */
     public LedgerMetadata withFragments(List<Fragment> next) {
         return copy(state, next, lastEntry, length, creationToken, custom);
     }
 
-    /** This record with {@code fragment} in place of the last one if both start at the same entry, else after it. */
+    /**
+     * Returns a copy with {@code fragment} added at the end. It replaces the last fragment if both start at the same
+     * entry.
+     */
     public LedgerMetadata withLastFragment(Fragment fragment) {
         List<Fragment> next = new ArrayList<>(fragments);
         if (lastFragment().firstEntry() == fragment.firstEntry()) {
@@ -175,7 +202,12 @@ public record LedgerMetadata(
         return withFragments(next);
     }
 
-    /** This record CLOSED; fragments that start above the last entry are dropped, but the first. */
+    /**
+     * Returns a closed copy. Fragments that start after the last entry are dropped, except the first fragment.
+     *
+     * @param last the id of the last entry, or -1 for an empty ledger
+     * @param bytes the total payload bytes
+     */
     public LedgerMetadata withClosed(long last, long bytes) {
         List<Fragment> kept = new ArrayList<>(fragments);
         while (kept.size() > 1 && kept.get(kept.size() - 1).firstEntry() > last) {
@@ -184,7 +216,13 @@ public record LedgerMetadata(
         return copy(LedgerState.CLOSED, kept, last, bytes, creationToken, custom);
     }
 
-    /** As {@link #withClosed(long, long)}, with the reason among the custom pairs, unless the format of the record has none. */
+    /**
+     * Returns a closed copy that also stores the reason, unless its format has no custom metadata.
+     *
+     * @param last the id of the last entry, or -1 for an empty ledger
+     * @param bytes the total payload bytes
+     * @param reason how the ledger was closed
+     */
     public LedgerMetadata withClosed(long last, long bytes, CloseReason reason) {
         LedgerMetadata closed = withClosed(last, bytes);
         if (formatVersion < FIRST_FORMAT_WITH_CUSTOM) {
@@ -195,17 +233,17 @@ public record LedgerMetadata(
         return closed.withCustom(pairs);
     }
 
-    /** How the ledger was closed; null if it is not, or nobody told. */
+    /** Returns how the ledger was closed, or null if it is not closed or no reason was stored. */
     public @Nullable CloseReason closeReason() {
         return closed() ? CloseReason.of(custom) : null;
     }
 
-    /** This record with other custom pairs. */
+    /** Returns a copy with different custom metadata. */
     public LedgerMetadata withCustom(Map<String, byte[]> next) {
         return copy(state, fragments, lastEntry, length, creationToken, next);
     }
 
-    /** This record with another creation token, 0 or more. */
+    /** Returns a copy with a different creation token, which must be 0 or more. */
     public LedgerMetadata withCreationToken(long next) {
         return copy(state, fragments, lastEntry, length, next, custom);
     }

@@ -8,17 +8,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Options for creating a ledger.
+ * Options for creating a ledger. Start from {@link #ORDERED} or {@link #DEFAULT} and use the {@code with…} methods.
  *
- * @param replication ensemble, write quorum, ack quorum
- * @param digestType how entries are protected
- * @param password needed again to recover; may be empty
- * @param custom key-value pairs kept in the ledger's metadata
- * @param explicitIds whether each append names its entry id, in any order: {@link LedgerWriter#append(long, io.netty.buffer.ByteBuf)} (R40)
- * @param deferredSync whether an append completes before its entry is on disk, and {@link LedgerWriter#force()} confirms it (R106); a handle's
- *     matter, not kept in metadata
- * @param loop the client's loop that shall own the writer, or null to choose by the id; lets a stream and its ledgers share a loop
- * @param stopOnRefusal see {@link #withStopOnRefusal}
+ * @param replication the ensemble size, write quorum and ack quorum
+ * @param digestType the checksum of the entries
+ * @param password the password that is required to open, recover or delete the ledger; may be empty
+ * @param custom key-value pairs to store in the ledger's metadata
+ * @param explicitIds whether the caller chooses the entry ids; see {@link #withExplicitIds}
+ * @param deferredSync whether appends complete before they are on disk; see {@link #withDeferredSync}
+ * @param loop the client's event loop that runs the writer, or null to choose one by ledger id
+ * @param stopOnRefusal whether the writer stops at the first refused append; see {@link #withStopOnRefusal}
+ * @param ordered whether the writer uses ordered mode; see {@link #withOrdered}
  */
 public record LedgerOptions(
         Replication replication,
@@ -31,7 +31,10 @@ public record LedgerOptions(
         boolean stopOnRefusal,
  boolean ordered) {
 
-    /** 3/3/2, CRC32C, empty password. */
+    /**
+     * Replication 3/3/2, CRC32C and an empty password. The writer refuses appends while its window is full and accepts
+     * later ones, so the caller must check every future.
+     */
     public static final LedgerOptions DEFAULT =
             new LedgerOptions(Replication.DEFAULT, DigestType.CRC32C, Password.EMPTY, Map.of(), false, false, null);
 
@@ -41,9 +44,9 @@ public record LedgerOptions(
     /** @hidden */
     @Internal
     public LedgerOptions {
-        Objects.requireNonNull(replication, "a ledger needs a replication, such as Replication.DEFAULT");
-        Objects.requireNonNull(digestType, "a ledger needs a digest type, such as DigestType.CRC32C");
-        Objects.requireNonNull(password, "a ledger needs a password, if Password.EMPTY");
+        Objects.requireNonNull(replication, "replication must not be null; use Replication.DEFAULT");
+        Objects.requireNonNull(digestType, "digestType must not be null; use DigestType.CRC32C");
+        Objects.requireNonNull(password, "password must not be null; use Password.EMPTY");
         custom = Map.copyOf(custom);
         if (explicitIds && ordered) {
             throw new IllegalArgumentException(
@@ -51,7 +54,7 @@ public record LedgerOptions(
         }
         if (explicitIds && stopOnRefusal) {
             throw new IllegalArgumentException(
-                    "stopOnRefusal cannot be combined with explicit ids, with which a refused append leaves no hole");
+                    "stopOnRefusal cannot be combined with explicit ids, where a refused append cannot leave a hole");
         }
     }
 
@@ -68,9 +71,13 @@ public record LedgerOptions(
     }
 
     /**
-     * Returns these options for a writer that does, or does not, stop at the first append that it refuses with
-     * WindowFull or TooLarge. A stopped writer completes the earlier appends and fails all later ones with
-     * HandleClosed, so a refusal leaves no hole in the ledger.
+     * Returns a copy whose writer does or does not stop at the first append that it refuses with
+     * {@link LedgerException.WindowFull} or {@link LedgerException.TooLarge}. A stopped writer completes the earlier
+     * appends and fails all later ones with {@link LedgerException.HandleClosed}, so a refusal leaves no hole in the
+     * ledger. Unlike {@linkplain #withOrdered ordered mode}, which implies this behavior, the option never blocks the
+     * caller.
+     *
+     * @throws IllegalArgumentException if the option is combined with explicit ids
      */
     public LedgerOptions withStopOnRefusal(boolean next) {
         return new LedgerOptions(replication, digestType, password, custom, explicitIds, deferredSync, loop, next, ordered);
@@ -97,31 +104,51 @@ public record LedgerOptions(
         return new LedgerOptions(replication, digestType, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, next);
     }
 
+    /** Returns a copy with a different ensemble size, write quorum and ack quorum. */
     public LedgerOptions withReplication(Replication next) {
         return new LedgerOptions(next, digestType, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
     }
 
+    /** Returns a copy with a different checksum type. */
     public LedgerOptions withDigestType(DigestType next) {
         return new LedgerOptions(replication, next, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
     }
 
+    /** Returns a copy with a different password. */
     public LedgerOptions withPassword(Password next) {
         return new LedgerOptions(replication, digestType, next, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
     }
 
+    /** Returns a copy with different custom metadata. */
     public LedgerOptions withCustom(Map<String, byte[]> next) {
         return new LedgerOptions(
                 replication, digestType, password, next, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
     }
 
+    /**
+     * Returns a copy whose writer does or does not take entry ids from the caller, through
+     * {@link LedgerWriter#append(long, byte[])}.
+     *
+     * @throws IllegalArgumentException if explicit ids are combined with ordered mode or {@code stopOnRefusal}
+     */
     public LedgerOptions withExplicitIds(boolean next) {
         return new LedgerOptions(replication, digestType, password, custom, next, deferredSync, loop, stopOnRefusal, ordered);
     }
 
+    /**
+     * Returns a copy with deferred sync turned on or off. With deferred sync, an append completes before the entry is
+     * on disk, and {@link LedgerWriter#force()} makes it durable. The option only affects the writer and is not stored
+     * in metadata.
+     */
     public LedgerOptions withDeferredSync(boolean next) {
         return new LedgerOptions(replication, digestType, password, custom, explicitIds, next, loop, stopOnRefusal, ordered);
     }
 
+    /**
+     * Returns a copy whose writer runs on the given loop, which lets related ledgers share a thread.
+     *
+     * @param next one of {@link LedgerClient#loops()}, or null to choose by ledger id
+     */
     public LedgerOptions withLoop(@Nullable Loop next) {
         Loop shared = next == null ? null : IsolatedLoop.unwrap(next);
         return new LedgerOptions(

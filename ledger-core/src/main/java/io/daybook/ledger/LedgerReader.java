@@ -8,40 +8,65 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one ledger. Safe from any thread; futures complete on {@link #loop()}.
+ * Reads the entries of one ledger. {@link #readBytes} and {@link #pollBytes} return plain byte arrays. The other read
+ * methods avoid that copy and return pooled entries, which the caller must close.
  *
- * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
- * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
+ * <p>Thread safety: safe from any thread. Futures complete on the I/O thread of {@link #loop()}, so a callback must not
+ * block. They fail with {@link LedgerException.HandleClosed} once the reader is closed.
+ *
+ * <p>Applications must not implement this interface. Later releases add methods, and their default implementations may
+ * only report that the operation is unsupported.
  */
 public interface LedgerReader extends AutoCloseable {
 
+    /** Returns the id of the ledger. */
     LedgerId ledger();
 
-    /** The newest record this reader knows. */
+    /** Returns the latest ledger metadata that this reader has seen. */
     LedgerMetadata metadata();
 
+    /** Returns the event loop on which this reader runs and completes its futures. */
     Loop loop();
 
-    /** Highest id known to be confirmed; the last entry once closed; −1 if none. Never decreases (R60). */
+    /**
+     * Returns the last add confirmed (LAC) that this reader knows, without contacting a bookie. The value is -1 if no
+     * entry is known to be confirmed, and never decreases. For a closed ledger it is the id of the last entry.
+     */
     long lastAddConfirmed();
 
-    /** True once the ledger is known to be closed: its end is final. */
+    /** Returns whether this reader knows that the ledger is closed, which makes its last entry final. */
     boolean closed();
 
-    /** Asks the bookies for the last confirmed id, from enough of them to miss no acknowledged close (R63). */
+    /**
+     * Refreshes the ledger's metadata and reads the LAC from enough bookies to intersect every ack quorum. The future
+     * fails with {@link LedgerException.ReadFailed} if too few bookies respond.
+     *
+     * @return a future of the updated {@link #lastAddConfirmed()}
+     */
     CompletableFuture<Long> readLastAddConfirmed();
 
     /**
-     * As {@link #readLastAddConfirmed}, but content with the first answer above what is known, else the highest that came: quicker, a lower bound as well
-     * (R63). Fails with ReadFailed if no bookie answers.
+     * Reads the LAC from the bookies, and completes at the first response that is higher than the known value. If there
+     * is no such response, it completes when all bookies have responded or failed. This is faster than
+     * {@link #readLastAddConfirmed}, but may return a lower value. The future fails with
+     * {@link LedgerException.ReadFailed} if no bookie responds.
+     *
+     * @return a future of the updated {@link #lastAddConfirmed()}
      */
     default CompletableFuture<Long> peekLastAddConfirmed() {
-        return readLastAddConfirmed(); // which is such a bound
+        return readLastAddConfirmed();
     }
 
     /**
-     * Entries {@code first} to {@code last}, all of them, at or below {@link #lastAddConfirmed()}. Fails with NoSuchEntry above it,
-     * ReadFailed (retry), DataLost or Corrupt.
+     * Reads a range of confirmed entries. The future fails with {@link LedgerException.NoSuchEntry} if {@code last} is
+     * above {@link #lastAddConfirmed()}, with {@link LedgerException.ReadFailed} if an entry is temporarily
+     * unavailable, or with {@link LedgerException.DataLost}.
+     *
+     * @param first the id of the first entry
+     * @param last the id of the last entry, inclusive
+     * @return a future of all entries in the range, which the caller must close
+     * @throws IllegalArgumentException if {@code first} is negative or above {@code last}, or the range has more than
+     *     16,777,216 entries
      */
     CompletableFuture<LedgerEntries> read(long first, long last);
 
@@ -96,33 +121,60 @@ public interface LedgerReader extends AutoCloseable {
         }
     }
 
-    /** One or more consecutive entries from {@code first}, up to {@code countMax} and about {@code bytesMax}, at or below the last confirmed one. */
+    /**
+     * Reads one or more consecutive confirmed entries, limited by count and size. The future fails if entry
+     * {@code first} cannot be read, in the same cases as that of {@link #read}.
+     *
+     * @param first the id of the first entry
+     * @param countMax the maximum number of entries
+     * @param bytesMax the approximate maximum size in bytes; the first entry is returned even if it is larger
+     * @return a future of the entries, which the caller must close
+     * @throws IllegalArgumentException if {@code first} is negative or {@code countMax} is less than 1
+     */
     CompletableFuture<LedgerEntries> readBatch(long first, int countMax, long bytesMax);
 
-    /** As {@link #read}, but past the last confirmed id: what is there may vanish (R63c). */
+    /**
+     * Reads a range of entries that may extend beyond the LAC. An unconfirmed entry can disappear when the ledger is
+     * recovered. The result ends before the first unconfirmed entry that no bookie has; the future fails with
+     * {@link LedgerException.NoSuchEntry} if that is entry {@code first}.
+     *
+     * @param first the id of the first entry
+     * @param last the id of the last entry, inclusive
+     * @return a future of the entries, which the caller must close
+     * @throws IllegalArgumentException if the range is invalid, as for {@link #read}
+     */
     CompletableFuture<LedgerEntries> readUnconfirmed(long first, long last);
 
     /**
-     * Waits until {@code entry} is confirmed, the ledger is closed, or {@code timeout} has passed; brings the entry along when that
-     * costs nothing. Holds no thread anywhere.
+     * Waits until an entry is confirmed, the ledger is closed, or the timeout expires. This is a long poll, which
+     * occupies no thread on the client or the bookie. A timeout is not a failure. The future fails with
+     * {@link LedgerException.NoSuchLedger} if the ledger is deleted.
+     *
+     * @param entry the id of the entry to wait for
+     * @param timeout the maximum time to wait
+     * @return a future of the result; the caller must close the result's entry, if it has one
      */
     CompletableFuture<Poll> poll(long entry, Duration timeout);
 
-    /** For a ledger that was opened by recovery here: the decisions that sealed it, oldest first, one per line (R98); else empty. */
+    /**
+     * Returns the decisions of the recovery that opened this reader, one per line and oldest first. The string is empty
+     * if the reader was opened without recovery.
+     */
     default String decisions() {
         return "";
     }
 
-    /** Gives up the handle; calls in flight fail. */
+    /** Closes this reader and fails its calls in flight. The ledger itself is not affected. */
     @Override
     void close();
 
     /**
-     * What a poll learned.
+     * The result of {@link LedgerReader#poll}.
      *
-     * @param lastAddConfirmed highest confirmed id
+     * @param lastAddConfirmed the id of the last confirmed entry
      * @param closed whether the ledger is closed
-     * @param entry the entry that was waited for, if it came along; the receiver closes it
+     * @param entry the awaited entry if the bookie included it in its response, otherwise null; the caller must close
+     *     it
      */
     record Poll(
             long lastAddConfirmed, boolean closed, @Nullable LedgerEntry entry) {}

@@ -1,9 +1,12 @@
 package io.daybook.ledger;
 
-/** Where a ledger is in its life; the numbers are those of stock ledger metadata. */
+/** The life-cycle state of a ledger. The states are those of Apache BookKeeper. */
 public enum LedgerState {
+    /** The writer may append. */
     OPEN(1),
+    /** A client has started to fence the writer and determine the last entry. */
     IN_RECOVERY(2),
+    /** The last entry is final. */
     CLOSED(3);
 
     private final int number;
@@ -12,6 +15,7 @@ public enum LedgerState {
         this.number = number;
     }
 
+    /** Returns the number that represents this state in ledger metadata. */
     public int number() {
         return number;
     }

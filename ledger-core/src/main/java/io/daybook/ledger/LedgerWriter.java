@@ -9,35 +9,47 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one handle that appends to a ledger.
+ * The single writer of a ledger, returned by {@link LedgerClient#create}. Use {@link #blocking()} for blocking calls
+ * and try-with-resources.
  *
- * <p><b>Threads.</b> Safe from any thread; ids follow the order in which {@code append} was called. Futures complete on {@link #loop()}, in id order.
+ * <p><b>Threads.</b> Safe from any thread. Entry ids follow the order of the {@code append} calls. Futures complete in
+ * id order on the I/O thread of {@link #loop()}, so a callback must not block. The future of a refused append has
+ * already failed when it is returned.
  *
- * <p><b>Failure.</b> After the first failed append no later one succeeds (LS2), except that one refused at once (WindowFull, TooLarge,
- * DuplicateEntry) leaves the handle as it was; {@link #ended()} tells why. A failed append carries its {@link LedgerException#outcome() outcome}.
- * Later appends can succeed after a refused one, so check every future, or create the ledger with
- * {@link LedgerOptions#withStopOnRefusal}.
+ * <p><b>Failures.</b> Once an accepted append fails, the writer has ended and all later appends fail; {@link #ended()}
+ * gives the reason. The exception's {@linkplain LedgerException#outcome() outcome} says whether the entry may be in the
+ * ledger.
  *
- * <p><b>Deferred sync.</b> With {@link LedgerOptions#deferredSync()} an append completes when an ack quorum has the entry in memory: it promises nothing,
- * and readers do not see it, until a {@link #force()} has confirmed it. What was accepted and not forced may be lost when bookies crash and this
- * writer ends too. Payloads stay in memory until they are confirmed; at half the window a force starts by itself.
+ * <p><b>Refusals.</b> The writer limits the entries and bytes in flight; this limit is its <i>window</i>. By default,
+ * an append that is refused ({@code WindowFull}, {@code TooLarge} or {@code DuplicateEntry}) does not end the writer,
+ * and later appends can succeed. Either check every future, or use {@linkplain LedgerOptions#withOrdered ordered mode}.
  *
- * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
- * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
+ * <p><b>Deferred sync.</b> With {@link LedgerOptions#deferredSync()}, an append completes when an ack quorum has the
+ * entry in memory. The entry is neither durable nor visible to readers until {@link #force()} confirms it, and can be
+ * lost if bookies crash and this writer also ends. Payloads stay in the client's memory until they are confirmed, so
+ * the writer forces automatically when half of its window is used.
+ *
+ * <p>Applications must not implement this interface. Later releases add methods, and their default implementations may
+ * only report that the operation is unsupported.
  */
 public interface LedgerWriter {
 
+    /** Returns the id of the ledger. */
     LedgerId ledger();
 
-    /** The ledger's record as this writer last wrote it. */
+    /** Returns the ledger's metadata as this writer last wrote or read it. */
     LedgerMetadata metadata();
 
-    /** The loop that owns this writer; appends from it cost no hand-over. */
+    /** Returns the event loop on which this writer runs. Appends from that loop avoid a thread handoff. */
     Loop loop();
 
     /**
-     * Appends one entry and completes with its id once an ack quorum has it on disk. Takes {@code payload} over. With a full window,
-     * or a payload over the limit, the future has failed with outcome NOT_APPLIED.
+     * Appends an entry from a Netty buffer, with the guarantees and failures of {@link #append(byte[])}. This form
+     * avoids a copy.
+     *
+     * @param payload the entry's bytes; the writer takes ownership and releases the buffer, even if the append fails
+     * @return a future of the entry id
+     * @throws IllegalArgumentException if the buffer is already released, or the ledger was created with explicit ids
      */
     CompletableFuture<Long> append(ByteBuf payload);
 
@@ -95,66 +107,105 @@ public interface LedgerWriter {
     }
 
     /**
-     * As {@link #append(ByteBuf)} for a ledger with {@link LedgerOptions#explicitIds()}: the caller chooses the id, each once, in any order. Entries are
-     * acknowledged in id order, so this one waits for all below it. An id that was given before fails with DuplicateEntry, one too far above a missing
-     * one with WindowFull; both leave the handle as it was. Ids still waiting for a lower one when the handle ends fail with NOT_APPLIED.
+     * Appends an entry with an id that the caller chooses. The ledger must have been created with
+     * {@link LedgerOptions#withExplicitIds}. Each id can be used once, in any order, but entries are acknowledged in id
+     * order: an append waits until all lower ids have been appended.
+     *
+     * <p>A repeated id fails with {@link LedgerException.DuplicateEntry}. If too many entries are waiting for a lower
+     * id, the append fails with {@link LedgerException.WindowFull}. The writer remains usable in both cases. Entries
+     * that are still waiting when the writer ends fail with outcome {@code NOT_APPLIED}.
+     *
+     * @param entryId the entry's id, 0 or more
+     * @param payload the entry's bytes; the writer takes ownership and releases the buffer, even if the append fails
+     * @return a future of the entry id
+     * @throws IllegalArgumentException if the id is negative, or the ledger was created without explicit ids
      */
     default CompletableFuture<Long> append(long entryId, ByteBuf payload) {
         payload.release();
         throw new IllegalArgumentException(
-                "ledger %s gives ids by itself; make it with explicit ids to choose them".formatted(ledger()));
+                "ledger %s assigns entry ids itself; create the ledger with explicit ids to choose them".formatted(ledger()));
     }
 
     /**
-     * Confirms what was accepted up to now: completes with {@link #lastAddConfirmed()} when that is at least the {@link #lastAddAccepted()} of
-     * this call (R108); fails with outcome UNKNOWN when the handle ends before. Without deferred sync there is nothing to wait for.
+     * Makes all entries durable that have been accepted so far. Without deferred sync, the future is already complete.
+     * It fails with outcome {@code UNKNOWN} if the writer ends first.
+     *
+     * @return a future of {@link #lastAddConfirmed()}, which is then at least the {@link #lastAddAccepted()} at the
+     *     time of this call
      */
     default CompletableFuture<Long> force() {
         return CompletableFuture.completedFuture(lastAddConfirmed());
     }
 
-    /** Id of the last entry that was accepted, be it only in memory (R106), −1 if none; without deferred sync the last confirmed one. */
+    /**
+     * Returns the id of the last entry that an ack quorum has accepted, possibly only in memory, or -1 if there is
+     * none. Without deferred sync this equals {@link #lastAddConfirmed()}.
+     */
     default long lastAddAccepted() {
         return lastAddConfirmed();
     }
 
-    /** Id of the last confirmed entry: on the disks of an ack quorum, visible to readers; −1 if none. */
+    /**
+     * Returns the last add confirmed (LAC), or -1 if there is none. All entries up to this id are on disk on an ack
+     * quorum and may be read.
+     */
     long lastAddConfirmed();
 
-    /** Id of the last entry handed in, −1 if none. */
+    /**
+     * Returns the id of the last entry that was submitted, whether or not it is acknowledged, or -1 if there is none.
+     */
     long lastAddPushed();
 
-    /** Payload bytes of all entries handed in. */
+    /** Returns the total payload bytes of the submitted entries. */
     long length();
 
-    /** False while the window of entries or bytes in flight is full. */
+    /** Returns false while the window is full, that is, while too many entries or bytes are in flight. */
     boolean writable();
 
-    /** Calls {@code listener} on the loop each time {@link #writable()} turns true again; replaces the earlier listener. */
+    /**
+     * Sets a callback that runs on the writer's loop each time {@link #writable()} becomes true again.
+     *
+     * @param listener the callback, which replaces the previous one and must not block, or null to remove it
+     */
     void onWritable(@Nullable Runnable listener);
 
     /**
-     * Tells the current ensemble the last confirmed id now; when nothing is in flight a writer does so by itself within a millisecond or two (R63b). Before the first entry this has the bookies
-     * look the ledger up in metadata, so that the first append need not wait for that.
+     * Sends the LAC to the current ensemble now, so that readers see the latest entries. An idle writer does this
+     * automatically within about two milliseconds. Before the first append, this call makes the bookies load the
+     * ledger's metadata, which shortens that append.
      */
     void advanceLastAddConfirmed();
 
     /**
-     * Waits for the entries in flight, forces them with deferred sync (R110), then seals the ledger at the last acknowledged one (R57). Completes with the closed record.
-     * Fails with SealedByOther when somebody else sealed it elsewhere. Closing twice gives the same future.
+     * Waits for the appends in flight, then closes the ledger at the last acknowledged entry. With deferred sync, the
+     * entries are forced first. Closing again gives the same result.
+     *
+     * <p>The future fails with {@link LedgerException.SealedByOther} if another client closed the ledger at a different
+     * entry, or with the exception that ended the writer. It does not report appends that were refused.
+     *
+     * @return a future of the closed ledger's metadata
      */
     CompletableFuture<LedgerMetadata> close();
 
     /**
-     * Seals the ledger at the last acknowledged entry, forcing it with deferred sync, without waiting for what is in flight, which fails with NOT_APPLIED; otherwise as {@link
-     * #close()}. After a close that still waits, it ends the wait.
+     * Closes the ledger at the last acknowledged entry without waiting for the appends in flight, which fail with
+     * outcome {@code NOT_APPLIED}. With deferred sync, the accepted entries are forced first. This call also ends the
+     * wait of an earlier {@link #close()}, and its future fails in the same cases.
+     *
+     * @return a future of the closed ledger's metadata
      */
     CompletableFuture<LedgerMetadata> closeNow();
 
-    /** Drops the handle without sealing: what is in flight fails with outcome UNKNOWN, recovery decides the end. */
+    /**
+     * Ends this writer without closing the ledger. Appends in flight fail with outcome {@code UNKNOWN}, and a later
+     * recovery determines the last entry.
+     */
     void abandon();
 
-    /** Completes when the handle has ended: with null after a close or abandon, with the exception that ended it otherwise. */
+    /**
+     * Returns a future that completes when this writer has ended. Its value is null if the writer was closed or
+     * abandoned, and otherwise the exception that ended the writer.
+     */
     CompletableFuture<@Nullable LedgerException> ended();
 
     /**
@@ -167,12 +218,18 @@ public interface LedgerWriter {
         return new CompletableFuture<>();
     }
 
-    /** The latest decisions taken for this ledger, oldest first, one per line (R98): ensemble changes, refusals, the seal. */
+    /**
+     * Returns a future of this writer's latest decisions, such as ensemble changes and the close, one per line and
+     * oldest first. The text is meant for diagnosis.
+     */
     default CompletableFuture<String> decisions() {
         return CompletableFuture.completedFuture("");
     }
 
-    /** Confirmed entries that a bookie of their write set never acknowledged, bounded in number (R45). */
+    /**
+     * Returns a future of the ranges of confirmed entries that a bookie of their write set never acknowledged. The
+     * number of ranges is bounded.
+     */
     default CompletableFuture<List<RepairHint>> repairHints() {
         return CompletableFuture.completedFuture(List.of());
     }

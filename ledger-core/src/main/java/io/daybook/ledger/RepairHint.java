@@ -1,17 +1,24 @@
 package io.daybook.ledger;
 
 /**
- * A range in which confirmed entries lack the copy of one slot (R45); some entries of it may be whole.
+ * A range of confirmed entries for which one bookie may lack its replicas. Some entries in the range may be fully
+ * replicated.
  *
- * @param fragment first entry of the fragment
- * @param slot place in its ensemble
- * @param bookie who should have the copies
- * @param firstEntry lowest id
- * @param lastEntry highest id, included
+ * @param fragment the first entry id of the fragment
+ * @param slot the bookie's position in the fragment's ensemble
+ * @param bookie the bookie that should have the replicas
+ * @param firstEntry the id of the first entry
+ * @param lastEntry the id of the last entry, inclusive
  */
 public record RepairHint(long fragment, int slot, BookieId bookie, long firstEntry, long lastEntry) {
 
-    /** Whether {@code of}, a fragment up to entry {@code last}, has some of the entries, and the same bookie in the slot; repairs may have split the one that the hint names. */
+    /**
+     * Returns whether this hint applies to a fragment: their entry ranges overlap, and the fragment has the same bookie
+     * in the hint's slot. Ranges are compared because a repair may have split the original fragment.
+     *
+     * @param of the fragment
+     * @param last the id of the fragment's last entry
+     */
     public boolean concerns(Fragment of, long last) {
         return firstEntry <= last
                 && lastEntry >= of.firstEntry()

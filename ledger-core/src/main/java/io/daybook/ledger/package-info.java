@@ -1,10 +1,11 @@
 /**
- * Ledgers as applications see them: append-only sequences of entries, replicated over bookies.
+ * The ledger API. A ledger is an append-only sequence of entries that has a single writer and is replicated over
+ * bookies.
  *
- * <p>Read {@link io.daybook.ledger.LedgerClient}, then {@link io.daybook.ledger.LedgerWriter} and {@link
- * io.daybook.ledger.LedgerReader}; the values are {@link io.daybook.ledger.LedgerId}, {@link
- * io.daybook.ledger.Replication}, {@link io.daybook.ledger.LedgerMetadata}, {@link io.daybook.ledger.LedgerEntry}; failures are
- * {@link io.daybook.ledger.LedgerException}. Only values and interfaces stand here; the rules are in docs/protocol.md.
+ * <p>Connect with {@code io.daybook.ledger.client.LedgerClients.connect}. The resulting
+ * {@link io.daybook.ledger.LedgerClient} creates a {@link io.daybook.ledger.LedgerWriter} or opens a
+ * {@link io.daybook.ledger.LedgerReader}. Failures are subclasses of {@link io.daybook.ledger.LedgerException}. See
+ * docs/ledgers.md for a guide, and docs/protocol.md for the protocol's rules.
  */
 @NullMarked
 package io.daybook.ledger;

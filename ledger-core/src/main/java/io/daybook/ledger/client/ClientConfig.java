@@ -13,23 +13,26 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * How ledgers are written and read: section {@code client} of a configuration file.
+ * The settings of a ledger client, which correspond to the {@code client} section of a configuration file. Create an
+ * instance with {@link #builder()} or {@link #of(Map)}.
  *
- * @param addTimeout how long a bookie may take to acknowledge an entry before it counts as failed and is replaced; one that is busy with earlier entries
- *     may take longer, as long as it acknowledges these
- * @param readTimeout how long a bookie may take to answer a read before its copy counts as unknown
- * @param windowEntries entries in flight per writer
- * @param windowSize bytes in flight per writer
- * @param bookieBudget bytes of open adds by which a bookie may be behind the others of its ensemble before a writer goes on without it (R45, R46); bounds
- *     what a loop keeps in memory for one slow bookie
- * @param readAhead bytes of entries that one range read holds in flight
- * @param hedgeDelay how long a read waits for one bookie before it asks another as well
- * @param quarantine how long a bookie that failed gets no new fragments from this client; up to four times as long if it goes on failing
- * @param ensembleChangesMax changes of bookies after which a writer seals its ledger
- * @param frameSizeMax largest frame the bookies accept; bounds an entry
- * @param wire which of the two wire formats carries adds and reads
- * @param placement which bookies a ledger is put on
- * @param tls whether and how connections to bookies are encrypted
+ * @param addTimeout how long a bookie may take to acknowledge an entry before it is replaced; a bookie that keeps
+ *     acknowledging earlier entries may take longer
+ * @param readTimeout how long a bookie may take to respond to a read before its replica counts as unavailable
+ * @param windowEntries the maximum number of entries in flight per writer
+ * @param windowSize the maximum number of bytes in flight per writer
+ * @param bookieBudget how many bytes of unacknowledged adds a bookie may lag behind its ensemble before a writer
+ *     continues without it; this limits the memory that one slow bookie can hold on each event loop
+ * @param readAhead the maximum number of bytes in flight per range read
+ * @param hedgeDelay the maximum time that a read waits for one bookie before it is also sent to another (speculative
+ *     read)
+ * @param quarantine how long this client excludes a failed bookie from new fragments; repeated failures extend this up
+ *     to fourfold
+ * @param ensembleChangesMax the number of ensemble changes after which a writer closes its ledger
+ * @param frameSizeMax the largest frame that the bookies accept, which limits the size of an entry
+ * @param wire the wire protocol version for adds and reads
+ * @param placement how bookies are chosen for a ledger
+ * @param tls the encryption of connections to bookies
  */
 public record ClientConfig(
         Duration addTimeout,
@@ -47,6 +50,7 @@ public record ClientConfig(
         TlsSettings tls)
         implements ClientSettings {
 
+    /** The default settings, which are listed in docs/configuration.md. */
     public static final ClientConfig DEFAULT = new ClientConfig(
             Duration.ofSeconds(5),
             Duration.ofSeconds(5),
@@ -158,11 +162,10 @@ public record ClientConfig(
     }
 
     /**
-     * The settings that a program gives as text, under the names they have in the configuration file: {@code client.placement.policy} to {@code
-     * rack-aware}.
+     * Parses settings that are named as in the configuration file, such as {@code client.placement.policy}.
      *
-     * @param settings such as {@link java.util.Properties}; what is not in them has its default
-     * @throws ConfigProblems names every key that is unknown and every value that cannot be
+     * @param settings a map or {@link java.util.Properties}; missing settings have their defaults
+     * @throws ConfigProblems if any key is unknown or any value is invalid; the exception lists all of them
      */
     public static ClientConfig of(Map<?, ?> settings) {
         ConfigTree tree = ConfigTree.of("client settings", settings);
@@ -171,7 +174,10 @@ public record ClientConfig(
         return config;
     }
 
-    /** Reads the section; problems are recorded there. */
+    /**
+     * Reads the {@code client} section of a configuration. Invalid values are reported to {@code section} instead of
+     * being thrown.
+     */
     public static ClientConfig from(ConfigSection section) {
         Duration ms = Duration.ofMillis(1);
         Duration hour = Duration.ofHours(1);
@@ -182,27 +188,27 @@ public record ClientConfig(
             section.problem("wire", "must be v2 (less work per entry) or v3, not '" + wire + "'");
         }
         return new ClientConfig(
-                section.duration("add-timeout", DEFAULT.addTimeout, ms, hour), // more on disks that stall
-                section.duration("read-timeout", DEFAULT.readTimeout, ms, hour), // less when replicas are many
-                section.integer("window-entries", DEFAULT.windowEntries, 1, 1_000_000), // less to bound latency
-                section.size("window-size", DEFAULT.windowSize, kib, gib), // memory per writer
-                section.size("bookie-budget", DEFAULT.bookieBudget, DataSize.kibibytes(64), gib), // less to save memory
-                section.size("read-ahead", DEFAULT.readAhead, kib, gib), // memory per reader
-                section.duration("hedge-delay", DEFAULT.hedgeDelay, ms, hour), // less for shorter tails, more load
+                section.duration("add-timeout", DEFAULT.addTimeout, ms, hour),
+                section.duration("read-timeout", DEFAULT.readTimeout, ms, hour),
+                section.integer("window-entries", DEFAULT.windowEntries, 1, 1_000_000),
+                section.size("window-size", DEFAULT.windowSize, kib, gib),
+                section.size("bookie-budget", DEFAULT.bookieBudget, DataSize.kibibytes(64), gib),
+                section.size("read-ahead", DEFAULT.readAhead, kib, gib),
+                section.duration("hedge-delay", DEFAULT.hedgeDelay, ms, hour),
                 section.duration("quarantine", DEFAULT.quarantine, Duration.ZERO, Duration.ofDays(1)),
-                section.integer("ensemble-changes-max", DEFAULT.ensembleChangesMax, 0, 10_000), // length of records
-                section.size("frame-size-max", DEFAULT.frameSizeMax, kib, gib), // as on the bookies
-                wire.equals("v3") ? Wire.V3 : Wire.V2, // v3 where something between speaks nothing else
+                section.integer("ensemble-changes-max", DEFAULT.ensembleChangesMax, 0, 10_000),
+                section.size("frame-size-max", DEFAULT.frameSizeMax, kib, gib),
+                wire.equals("v3") ? Wire.V3 : Wire.V2,
                 PlacementConfig.from(section.section("placement")),
                 TlsSettings.from(section.section("tls"), false));
     }
 
-    /** This configuration with another way to choose bookies. */
+    /** Returns a copy with a different placement policy. */
     public ClientConfig withPlacement(PlacementConfig other) {
         return toBuilder().placement(other).build();
     }
 
-    /** This configuration with other encryption. */
+    /** Returns a copy with different TLS settings. */
     public ClientConfig withTls(TlsSettings other) {
         return toBuilder().tls(other).build();
     }
@@ -217,7 +223,10 @@ public record ClientConfig(
         return wire == Wire.V2;
     }
 
-    /** A wire format for the hot operations; those that exist in one format only go over that one. */
+    /**
+     * The version of BookKeeper's wire protocol for adds and reads. An operation that exists in only one version always
+     * uses that version.
+     */
     public enum Wire {
         V2,
         V3

@@ -3,7 +3,7 @@ package io.daybook.ledger.client;
 import io.daybook.base.Internal;
 
 /**
- * {@link io.daybook.ledger.session.ClientSettings}, for programs that know it by this name.
+ * An alias of {@link io.daybook.ledger.session.ClientSettings}, kept for programs that were compiled against this name.
  *
  * @hidden
  */

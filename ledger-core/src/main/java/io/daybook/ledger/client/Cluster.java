@@ -22,8 +22,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * One program's way to a cluster: a thread, sockets and a session with the metadata store, opened and closed together. Ledger clients are opened over it
- * and closed before it. Safe from any thread.
+ * The resources that one process needs to reach a cluster: an event loop, a network transport and a ZooKeeper session.
+ * They are opened and closed together. Ledger clients that use them must be closed first.
+ *
+ * <p>Thread safety: safe from any thread.
  *
  * @hidden
  */
@@ -54,15 +56,16 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Connects to the metadata store at {@code uri}; whether a cluster was ever made there is not looked at. Throws TlsException, having read the files, if they cannot
-     * be used.
+     * Connects to the metadata store at {@code uri}. Does not check that a cluster has been initialized there.
      *
-     * @return completes on a thread of the cluster's; fails with MetaException, leaving nothing behind, if no store answers
+     * @return a promise that completes on the new event loop; if the store does not respond, it fails with
+     *     {@code MetaException} and all resources are released
+     * @throws TlsException if the TLS files cannot be used
      */
     public static Promise<Cluster> open(MetadataUri uri, ClientConfig config) {
         NettyVersion.check();
-        Objects.requireNonNull(uri, "which cluster? Its metadata URI is null");
-        Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
+        Objects.requireNonNull(uri, "the metadata URI must not be null");
+        Objects.requireNonNull(config, "config must not be null; use ClientConfig.DEFAULT");
         NettyLoops threads = NettyLoops.start("db-client", 1, SystemClock.INSTANCE);
         NettyTransport transport;
         try {
@@ -76,18 +79,19 @@ public final class Cluster implements AutoCloseable {
         Futures.whenDone(ZooKeeperMetaStore.open(uri, SESSION_TIMEOUT, loop), loop, (store, unreachable) -> {
             if (store == null) {
                 opened.completeExceptionally(unreachable);
-                new Closing("a cluster that does not answer", List.of(transport::close, threads::close)).close();
+                new Closing("an unreachable cluster", List.of(transport::close, threads::close)).close();
                 return;
             }
             Closing closing = new Closing("a cluster", List.of(transport::close, store::close, threads::close));
             if (!opened.complete(new Cluster(uri, config, threads.loops(), transport, store, closing))) {
-                closing.close(); // the caller gave up waiting
+                // The caller cancelled the promise.
+                closing.close();
             }
         });
         return opened;
     }
 
-    /** Where the cluster is rooted in {@link #store}. */
+    /** Returns the URI, which includes the cluster's root path in {@link #store}. */
     public MetadataUri uri() {
         return uri;
     }
@@ -96,28 +100,28 @@ public final class Cluster implements AutoCloseable {
         return store;
     }
 
-    /** The threads that its ledger clients use. */
+    /** Returns the event loops that the ledger clients use. */
     public Loops loops() {
         return loops;
     }
 
-    /** Opens a ledger client as {@link LedgerClientFactory#open} does, to be closed before the cluster. */
+    /** Opens a ledger client, which must be closed before this object. */
     public Promise<LedgerClient> openLedgers() {
         return openLedgers(() -> {});
     }
 
-    /** @param onClosed the last step of the client's close */
+    /** Opens a ledger client that runs {@code onClosed} as the last step of closing. */
     Promise<LedgerClient> openLedgers(Runnable onClosed) {
         return LedgerClientFactory.open(
                 config, uri, store, transport, loops, new SecureEntropy(), RecoveryLimits.DEFAULT, onClosed);
     }
 
-    /** Opens what repairs and audits need, to be closed before the cluster. */
+    /** Opens the low-level access that repairs and audits need, which must be closed before this object. */
     public Promise<RepairAccess> openRepairs() {
         return RepairAccess.open(config, uri, store, transport, loops.of(0), new SecureEntropy());
     }
 
-    /** Ends sockets, session and threads. */
+    /** Closes the connections and the ZooKeeper session, and stops the event loop. */
     @Override
     public void close() {
         closing.close();

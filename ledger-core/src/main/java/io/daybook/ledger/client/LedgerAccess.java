@@ -7,23 +7,26 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
 
-/** What a caller's {@link OpenOptions} are worth to a ledger: whether they give access to it, and with which password. */
+/** Checks the password in a caller's {@link OpenOptions} against a ledger's metadata. */
 final class LedgerAccess {
     private LedgerAccess() {}
 
-    /** Whether the caller knows the password; a record that holds none leaves the judgement to the bookies. */
+    /**
+     * Returns whether the caller's password is correct. If the metadata stores no password, the bookies check it
+     * instead.
+     */
     static boolean permits(LedgerMetadata record, OpenOptions options) {
         return !record.hasPassword() || record.password().equals(options.password());
     }
 
-    /** The password that digests and keys are made of, for a caller who is permitted. */
+    /** Returns the password from which the digest and master key are derived, for a permitted caller. */
     static Password password(LedgerMetadata record, OpenOptions options) {
         return record.hasPassword() ? record.password() : options.password();
     }
 
-    /** For a caller who is not. */
+    /** Returns the failure for a wrong password. */
     static LedgerException unauthorized(LedgerId ledger) {
         return new LedgerException.Unauthorized(
-                Outcome.NOT_APPLIED, "this is not the password ledger %s was created with".formatted(ledger));
+                Outcome.NOT_APPLIED, "wrong password for ledger %s: use the password it was created with".formatted(ledger));
     }
 }

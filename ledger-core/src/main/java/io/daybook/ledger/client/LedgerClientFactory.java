@@ -50,12 +50,14 @@ public final class LedgerClientFactory {
     private LedgerClientFactory() {}
 
     /**
-     * Opens a client of an existing cluster; completes on the first of {@code loops}, fails with MetadataFailed when the cluster cannot be
-     * read or was never initialised. The store and the transport stay the caller's, to be closed after the client.
+     * Opens a client of an existing cluster. The caller keeps ownership of the store and the transport, and closes them
+     * after the client.
      *
-     * @param config how to write and read
-     * @param cluster where the cluster is rooted in {@code store}
-     * @param loops loops that ledgers are spread over; connections are made for each of them
+     * @param config the client's settings
+     * @param cluster the cluster's root in {@code store}
+     * @param loops the loops over which ledgers are distributed; each has its own connections
+     * @return a promise that completes on the first loop, and fails with {@code MetadataFailed} if the cluster's
+     *     metadata cannot be read or was never initialized
      */
     public static Promise<LedgerClient> open(
             ClientConfig config,
@@ -68,9 +70,9 @@ public final class LedgerClientFactory {
     }
 
     /**
-     * As {@link #open(ClientConfig, MetadataUri, MetaStore, Transport, Loops, Entropy)}, but with other limits.
+     * Opens a client with custom recovery limits.
      *
-     * @param onClosed the last step of the client's close
+     * @param onClosed runs as the last step of closing the client
      */
     public static Promise<LedgerClient> open(
             ClientConfig config,
@@ -81,8 +83,8 @@ public final class LedgerClientFactory {
             Entropy entropy,
             RecoveryLimits recoveryLimits,
             Runnable onClosed) {
-        Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
-        Objects.requireNonNull(transport, "a ledger client needs a transport");
+        Objects.requireNonNull(config, "config must not be null; use ClientConfig.DEFAULT");
+        Objects.requireNonNull(transport, "transport must not be null");
         Metrics metrics = new Metrics();
         return open(
                 config,
@@ -96,10 +98,11 @@ public final class LedgerClientFactory {
                 onClosed);
     }
 
-    /** Makes the connections of one loop. */
+    /** Returns a factory for the connection pool of one loop. */
     static BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections(
             ClientConfig config, Transport transport, Metrics metrics) {
-        // A laggard's budget comes on top of what windows may have open, so that it is found before a queue is full.
+        // The queue holds a full window plus the budget for a lagging bookie, so that a writer detects the lag before
+        // the queue is full.
         long most = Long.MAX_VALUE / 4;
         DataSize queueSizeMax =
                 DataSize.bytes(Math.min(most, config.windowSize().bytes())
@@ -114,9 +117,9 @@ public final class LedgerClientFactory {
     }
 
     /**
-     * The same, over connections of the caller's making.
+     * Opens a client with custom connections.
      *
-     * @param connections makes those of one loop
+     * @param connections creates the connections of one loop
      */
     public static Promise<LedgerClient> open(
             ClientConfig config,
@@ -131,10 +134,10 @@ public final class LedgerClientFactory {
     }
 
     /**
-     * The same, with the caller's meters.
+     * Opens a client with custom connections and metrics.
      *
-     * @param metrics where the client counts
-     * @param connections makes those of one loop
+     * @param metrics the registry for the client's metrics
+     * @param connections creates the connections of one loop
      */
     static Promise<LedgerClient> open(
             ClientConfig config,
@@ -146,13 +149,13 @@ public final class LedgerClientFactory {
             Metrics metrics,
             BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections,
             Runnable onClosed) {
-        Objects.requireNonNull(config, "a ledger client needs a configuration, such as ClientConfig.DEFAULT");
-        Objects.requireNonNull(cluster, "which cluster? Its metadata URI is null");
-        Objects.requireNonNull(store, "a ledger client needs a metadata store");
-        Objects.requireNonNull(entropy, "a ledger client needs a source of random numbers, such as SecureEntropy");
-        Objects.requireNonNull(recoveryLimits, "a ledger client needs limits, such as RecoveryLimits.DEFAULT");
-        Objects.requireNonNull(connections, "a ledger client needs connections");
-        Objects.requireNonNull(onClosed, "what is to be done at the end? It is null");
+        Objects.requireNonNull(config, "config must not be null; use ClientConfig.DEFAULT");
+        Objects.requireNonNull(cluster, "the metadata URI must not be null");
+        Objects.requireNonNull(store, "store must not be null");
+        Objects.requireNonNull(entropy, "entropy must not be null; use SecureEntropy");
+        Objects.requireNonNull(recoveryLimits, "recoveryLimits must not be null; use RecoveryLimits.DEFAULT");
+        Objects.requireNonNull(connections, "connections must not be null");
+        Objects.requireNonNull(onClosed, "onClosed must not be null");
         Loop first = loops.all().get(0);
         Promise<LedgerClient> result = first.promise();
         Futures.whenDone(SameClusterStore.open(store, cluster, first, metrics), first, (same, failure) -> {
@@ -193,7 +196,7 @@ public final class LedgerClientFactory {
         return result;
     }
 
-    /** What the handles of one loop share. */
+    /** Creates the state that the writers, readers and recoveries of one loop share. */
     static ClientLoop home(
             Loop loop,
             ClientLoop.Connections connections,
@@ -222,11 +225,11 @@ public final class LedgerClientFactory {
         return new LedgerException.MetadataFailed(
                 Outcome.NOT_APPLIED,
                 "the cluster at %s cannot be opened: %s"
-                        .formatted(cluster, failure == null ? "no answer came" : failure.getMessage()),
+                        .formatted(cluster, failure == null ? "no response" : failure.getMessage()),
                 failure);
     }
 
-    /** What connections want to know of registered bookies. */
+    /** Resolves a bookie's address and capabilities from the bookie registry. */
     private record Addresses(BookieRegistry registry, Announced features) implements BookieResolver {
         @Override
         public Promise<HostPort> resolve(BookieId bookie, Loop loop) {
@@ -252,8 +255,9 @@ public final class LedgerClientFactory {
     }
 
     /**
-     * What registered bookies announce, and what those announced last that are off the register: one that has lost its session with the metadata store goes on
-     * serving over the connections it has. Belongs to one loop.
+     * Tests whether a bookie advertises a protocol feature. The features of an unregistered bookie are remembered,
+     * because a bookie that has lost its ZooKeeper session keeps serving its existing connections. Confined to one
+     * loop.
      */
     private static final class Announced implements BiPredicate<BookieId, String> {
         private final BookieRegistry registry;
@@ -281,7 +285,7 @@ public final class LedgerClientFactory {
         }
     }
 
-    /** The registered bookies as placement sees them; belongs to one loop. */
+    /** Supplies the registered bookies as candidates for placement. Confined to one loop. */
     private static final class Registered implements Supplier<Candidates> {
         private final BookieRegistry registry;
         private Membership seen = Membership.UNKNOWN;

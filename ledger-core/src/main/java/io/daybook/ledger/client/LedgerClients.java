@@ -42,30 +42,58 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes ledger clients out of the seams to the outside. */
+/**
+ * The entry point of the ledger API.
+ *
+ * <pre>{@code
+ * try (LedgerClient client = LedgerClients.connect("zk+hierarchical://127.0.0.1:2181/ledgers").join()) {
+ *     LedgerWriter writer = client.create(LedgerOptions.ORDERED).join();
+ *     writer.append("hello".getBytes(StandardCharsets.UTF_8)).join();
+ *     writer.close().join();
+ * }
+ * }</pre>
+ */
 public final class LedgerClients {
     private LedgerClients() {}
 
-    /** As {@link #connect(String, ClientConfig)} with the defaults. */
+    /**
+     * Connects to a cluster with the default settings.
+     *
+     * @param uri the cluster's metadata URI, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}
+     * @return a future of the client; see {@link #connect(String, ClientConfig)}
+     * @throws IllegalArgumentException if the URI is malformed
+     */
     public static CompletableFuture<LedgerClient> connect(String uri) {
         return connect(uri, ClientConfig.DEFAULT);
     }
 
     /**
-     * As {@link #connect(String, ClientConfig)} with settings as text, such as {@code Map.of("client.placement.policy", "rack-aware")} or {@link
-     * java.util.Properties}.
+     * Connects to a cluster with settings that are named as in the configuration file, such as
+     * {@code Map.of("client.placement.policy", "rack-aware")}.
      *
-     * @param settings as {@link ClientConfig#of} takes them; ConfigProblems names what is wrong with them
+     * @param uri the cluster's metadata URI
+     * @param settings a map or {@link java.util.Properties}
+     * @return a future of the client; see {@link #connect(String, ClientConfig)}
+     * @throws IllegalArgumentException if the URI is malformed
+     * @throws io.daybook.base.config.ConfigProblems if a setting is unknown or invalid
      */
     public static CompletableFuture<LedgerClient> connect(String uri, Map<?, ?> settings) {
         return connect(uri, ClientConfig.of(settings));
     }
 
     /**
-     * Connects to a cluster with threads and sockets of the client's own, which {@link LedgerClient#close} closes too.
+     * Connects to a cluster. The client has its own I/O thread, connections and ZooKeeper session, which
+     * {@link LedgerClient#close} releases.
      *
-     * @param uri such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}; IllegalArgumentException if it is malformed
-     * @return completes on a thread of the client's; fails with MetadataFailed if no cluster answers there
+     * <p>The future completes on the client's I/O thread. It fails with
+     * {@link io.daybook.ledger.LedgerException.MetadataFailed} if ZooKeeper is unreachable or holds no cluster at that
+     * path.
+     *
+     * @param uri the cluster's metadata URI, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}
+     * @param config the client's settings
+     * @return a future of the client
+     * @throws IllegalArgumentException if the URI is malformed
+     * @throws io.daybook.base.tls.TlsException if the TLS files cannot be used
      */
     public static CompletableFuture<LedgerClient> connect(String uri, ClientConfig config) {
         MetadataUri place = MetadataUri.parse(uri);

@@ -18,12 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One deletion of a ledger (R64): seals it first unless it is closed, so that a live writer is stopped, then removes its record and its repair hints. A
- * ledger that is gone already counts as deleted. Belongs to its loop.
+ * Deletes one ledger (R64). A ledger that is not closed is recovered first, which fences a live writer. Then its
+ * metadata and repair hints are removed. A ledger that does not exist counts as deleted.
+ *
+ * <p>Thread safety: confined to the ledger's loop.
  */
 final class LedgerDeletion {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerDeletion.class);
-    private static final int ATTEMPTS_MAX = 16; // each failure is a repair that got in between
+    // Each conflict means that a concurrent repair changed the metadata.
+    private static final int ATTEMPTS_MAX = 16;
 
     private final LedgerId ledger;
     private final OpenOptions options;
@@ -34,7 +37,11 @@ final class LedgerDeletion {
     private final Promise<Void> result;
     private int attempts;
 
-    /** @param force whether a ledger that recovery cannot seal goes as it stands */
+    /**
+     * Creates the deletion.
+     *
+     * @param force whether to delete the ledger even if recovery cannot close it
+     */
     LedgerDeletion(LedgerId ledger, OpenOptions options, boolean force, ClientLoop home, Promise<Void> result) {
         this.ledger = ledger;
         this.options = options;
@@ -85,7 +92,7 @@ final class LedgerDeletion {
             } else if (found == null) {
                 result.complete(null);
             } else {
-                LOG.warn("ledger={} cannot be recovered and is deleted as it stands", ledger);
+                LOG.warn("ledger={} cannot be recovered and is deleted without being closed", ledger);
                 remove(found);
             }
         });
@@ -105,18 +112,18 @@ final class LedgerDeletion {
             } else {
                 fail(new LedgerException.MetadataFailed(
                         Outcome.NOT_APPLIED,
-                        "ledger %s was not deleted: its record changed %d times meanwhile; try again"
+                        "ledger %s was not deleted: its metadata was changed concurrently %d times; try again"
                                 .formatted(ledger, ATTEMPTS_MAX),
                         null));
             }
         });
     }
 
-    /** There is nothing to repair any more; hints that stay behind are small and harm nobody. */
+    /** Removes the ledger's repair hints. A failure is only logged, because leftover hints are small and harmless. */
     private void forgetHints() {
         Futures.whenDone(metadata.hints().remove(ledger, loop), loop, (removed, failure) -> {
             if (failure != null) {
-                LOG.warn("ledger={} its repair hints stay behind: {}", ledger, failure.getMessage());
+                LOG.warn("ledger={} could not remove its repair hints: {}", ledger, failure.getMessage());
             }
             result.complete(null);
         });

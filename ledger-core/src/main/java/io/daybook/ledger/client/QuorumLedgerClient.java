@@ -44,11 +44,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Ledgers of one cluster, spread over loops; all it holds itself is constant. */
+/**
+ * The implementation of {@link LedgerClient}. It dispatches each call to the loop that owns the ledger; the mutable
+ * state is in the {@link ClientLoop} of each loop.
+ */
 final class QuorumLedgerClient implements LedgerClient {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumLedgerClient.class);
+    // How long close() waits for slow bookies to acknowledge confirmed entries.
     private static final Duration LAST_COPIES = Duration.ofSeconds(2);
-    private static final Duration LAST_NOTES = Duration.ofSeconds(1); // of copies that are missing
+    // How long close() waits for missing replicas to be recorded as repair hints.
+    private static final Duration LAST_NOTES = Duration.ofSeconds(1);
 
     private final EntryLimit entryLimit;
     private final LedgerMetadataStore metadata;
@@ -60,7 +65,11 @@ final class QuorumLedgerClient implements LedgerClient {
     private final Closing closing;
     private volatile boolean closed;
 
-    /** @param closeAfter what is closed after the client's own parts, in this order */
+    /**
+     * Creates the client.
+     *
+     * @param closeAfter steps that run in order after the client's own resources are closed
+     */
     QuorumLedgerClient(
             EntryLimit entryLimit,
             LedgerMetadataStore metadata,
@@ -86,7 +95,7 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerWriter> create(LedgerOptions options) {
-        Objects.requireNonNull(options, "a ledger is created with options, such as LedgerOptions.DEFAULT");
+        Objects.requireNonNull(options, "options must not be null; use LedgerOptions.ORDERED or LedgerOptions.DEFAULT");
         Check.argument(
                 options.replication().ensemble() <= Ensemble.SLOTS_MAX,
                 "an ensemble of %s is too large: at most %s bookies",
@@ -98,7 +107,7 @@ final class QuorumLedgerClient implements LedgerClient {
             if (!choice.complete()) {
                 result.completeExceptionally(new LedgerException.NotEnoughBookies(
                         Outcome.NOT_APPLIED,
-                        "no ledger was created: replication %s needs %d bookies, %s; start more, or ask for fewer copies"
+                        "no ledger was created: replication %s needs %d bookies, %s; start more bookies or use a smaller ensemble"
                                 .formatted(
                                         options.replication(),
                                         options.replication().ensemble(),
@@ -138,10 +147,11 @@ final class QuorumLedgerClient implements LedgerClient {
                     QuorumReader reader = QuorumReader.open(ledger, found, password, "", home);
                     Futures.whenDone(reader.readLastAddConfirmed(), home.loop(), (confirmed, failure) -> {
                         if (failure
-                                != null) { // a lower bound serves as well; what is wrong will show when something is
-                            // read
+                                != null) {
+                                    // The reader still works with a lower LAC, and a real problem will surface on the
+                                    // first read.
                             LOG.debug(
-                                    "ledger={} opened without knowing its last confirmed entry: {}",
+                                    "ledger={} opened without a current last add confirmed: {}",
                                     ledger,
                                     failure.getMessage());
                         }
@@ -211,7 +221,7 @@ final class QuorumLedgerClient implements LedgerClient {
     @Override
     public CompletableFuture<List<String>> decisions(LedgerId ledger) {
         return on(loops.of(ledger.value()), (home, result) -> {
-            answer(home.traces().of(ledger), "the decisions about ledger %s cannot be read".formatted(ledger), result);
+            answer(home.traces().of(ledger), "the decision trace of ledger %s could not be read".formatted(ledger), result);
         });
     }
 
@@ -227,7 +237,10 @@ final class QuorumLedgerClient implements LedgerClient {
         });
     }
 
-    /** Completes {@code result} as {@code found} does; {@code unless} says what could not be done. */
+    /**
+     * Completes {@code result} with the outcome of {@code found}, and prefixes a failure's message with
+     * {@code context}.
+     */
     private static <T> void answer(CompletableFuture<T> found, String unless, Promise<T> result) {
         Futures.whenDone(found, result.loop(), (value, failure) -> {
             if (value != null) {
@@ -260,8 +273,8 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     /**
-     * Ends all handles, and waits until they have ended, but not for ever: a bookie may hang. One that is slower than the others may not have the newest entries
-     * yet; without them somebody would have to find out later that copies are missing, and make them.
+     * Ends all writers, readers and recoveries, and waits for them up to a timeout, because a bookie may hang. The wait
+     * lets a slow bookie receive the latest entries, which would otherwise have to be re-replicated.
      */
     private void endHandles(Duration most) {
         List<CompletableFuture<Void>> all = new ArrayList<>();
@@ -283,7 +296,7 @@ final class QuorumLedgerClient implements LedgerClient {
         try {
             step.run();
         } catch (RejectedExecutionException loopEnded) {
-            LOG.debug("a loop has ended before its client: {}", loopEnded.getMessage());
+            LOG.debug("an event loop stopped before its client was closed: {}", loopEnded.getMessage());
         }
     }
 
@@ -307,36 +320,36 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     private Loop loop(LedgerId ledger, OpenOptions options) {
-        Objects.requireNonNull(ledger, "which ledger? its id is null");
-        Objects.requireNonNull(options, "a ledger is opened with options, such as OpenOptions.DEFAULT");
+        Objects.requireNonNull(ledger, "the ledger id must not be null");
+        Objects.requireNonNull(options, "options must not be null; use OpenOptions.DEFAULT");
         return options.loop() != null ? options.loop() : loops.of(ledger.value());
     }
 
     private <T> CompletableFuture<T> on(Loop loop, BiConsumer<ClientLoop, Promise<T>> call) {
         if (closed) {
             return CompletableFuture.failedFuture(new LedgerException.HandleClosed(
-                    Outcome.NOT_APPLIED, "the ledger client is closed; open another one"));
+                    Outcome.NOT_APPLIED, "the ledger client is closed; connect again"));
         }
         ClientLoop home = homes.get(loop);
-        Check.argument(home != null, "the loop %s is not one of this client's", loop.name());
+        Check.argument(home != null, "the loop %s does not belong to this client", loop.name());
         Promise<T> result = ClientPromise.of(loop);
         try {
             loop.run(() -> result.begin(() -> call.accept(home, result)));
         } catch (RejectedExecutionException loopEnded) {
             return CompletableFuture.failedFuture(new LedgerException.HandleClosed(
-                    Outcome.NOT_APPLIED, "the client was closed, its loop %s has ended".formatted(loop.name())));
+                    Outcome.NOT_APPLIED, "the client was closed, and its loop %s has stopped".formatted(loop.name())));
         }
         return result;
     }
 
-    /** On the loop of {@code to}. A caller who has given up waiting leaves nothing open. */
+    /** Hands a reader to the caller, or closes it if the caller has cancelled. Runs on the loop of {@code to}. */
     private static void give(LedgerReader reader, Promise<LedgerReader> to) {
         if (!to.complete(reader)) {
             reader.close();
         }
     }
 
-    /** From whatever loop owns the writer. */
+    /** Hands a writer to the caller, or abandons it if the caller has cancelled. May be called from any loop. */
     private static void give(@Nullable LedgerWriter writer, @Nullable Throwable failure, Promise<LedgerWriter> to) {
         if (writer == null) {
             to.completeExceptionally(Objects.requireNonNull(failure, "neither a writer nor a failure"));
@@ -350,16 +363,15 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     private static LedgerException known(String what, @Nullable Throwable failure) {
-        return failure instanceof LedgerException known
-                ? known
+        return failure instanceof LedgerException typed ? typed
                 : new LedgerException.MetadataFailed(
                         Outcome.UNKNOWN,
-                        "%s: %s; try again".formatted(what, failure == null ? "no answer came" : failure.getMessage()),
+                        "%s: %s; try again".formatted(what, failure == null ? "no response" : failure.getMessage()),
                         failure);
     }
 
     private static LedgerException missing(LedgerId ledger) {
         return new LedgerException.NoSuchLedger(
-                "there is no ledger %s; list them to see which there are".formatted(ledger));
+                "there is no ledger %s; list the ledgers to see which exist".formatted(ledger));
     }
 }

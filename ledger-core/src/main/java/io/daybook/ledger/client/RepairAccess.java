@@ -17,8 +17,10 @@ import io.daybook.ledger.session.EntryLimit;
 import io.daybook.ledger.session.RecoveryLimits;
 
 /**
- * What a repair needs of a cluster, on one loop: connections to its bookies, who is up, and the records of ledgers. It lies below the ledger client, whose users see
- * neither copies nor bookies. Belongs to its loop.
+ * Low-level access to a cluster for repairs and audits: bookie connections, the bookie registry and ledger metadata.
+ * Unlike the ledger client, it exposes individual bookies and replicas.
+ *
+ * <p>Thread safety: confined to one loop.
  */
 public final class RepairAccess implements AutoCloseable {
     private final SameClusterStore store;
@@ -33,7 +35,10 @@ public final class RepairAccess implements AutoCloseable {
         this.membership = registry.watch(home::onMembership, home.loop());
     }
 
-    /** Opens an existing cluster; fails if its metadata cannot be read. Store and transport stay the caller's. */
+    /**
+     * Opens an existing cluster, and fails if its metadata cannot be read. The caller keeps ownership of the store and
+     * the transport.
+     */
     public static Promise<RepairAccess> open(
             ClientConfig config,
             MetadataUri cluster,
@@ -72,17 +77,17 @@ public final class RepairAccess implements AutoCloseable {
         return opened;
     }
 
-    /** The cluster's metadata, and where they are in it. */
+    /** Returns the metadata store, together with the cluster's layout in it. */
     public SameClusterStore store() {
         return store;
     }
 
-    /** Who is up. */
+    /** Returns the registry of available bookies. */
     public BookieRegistry registry() {
         return registry;
     }
 
-    /** Connections, records of ledgers, and placement. */
+    /** Returns the bookie connections, the ledger metadata store and the placement policy. */
     public ClientLoop home() {
         return home;
     }

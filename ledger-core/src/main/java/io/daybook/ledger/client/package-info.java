@@ -1,8 +1,9 @@
 /**
- * How to reach ledgers over bookies: the factory {@link io.daybook.ledger.client.LedgerClients}, its settings and the wiring of a client.
+ * The entry point of the ledger API, {@link io.daybook.ledger.client.LedgerClients}, with its settings and the code
+ * that assembles a client.
  *
- * <p>A ledger is written by {@code ledger.write}, read by {@code ledger.read} and taken over by {@code ledger.recover}. What the three
- * share is in {@code ledger.session}.
+ * <p>The client writes ledgers with {@code ledger.write}, reads them with {@code ledger.read} and recovers them with
+ * {@code ledger.recover}. Their shared code is in {@code ledger.session}.
  */
 @NullMarked
 package io.daybook.ledger.client;

@@ -8,56 +8,62 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * What an {@link AppendProtocol} wants done. None of these answers inside the call, but {@link #pick}, {@link #isBack}, {@link #outstandingBytes} and {@link
- * #ownOutstandingBytes}.
+ * The actions that an {@link AppendProtocol} asks its driver to perform. An implementation must report results as later
+ * events, not from inside the call. Only the queries {@link #pick}, {@link #isBack}, {@link #outstandingBytes} and
+ * {@link #ownOutstandingBytes} return their results directly.
  *
- * @param <T> what the driver wants back when an append has ended
+ * @param <T> the driver's context for an append, which is passed back when the append completes
  */
 public interface AppendEffects<T> {
 
-    /** Send a normal add; {@code body} is borrowed. */
+    /** Sends a normal (non-recovery) add. Borrows {@code body}. */
     void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body);
 
-    /** Write {@code next} if the record is at {@code version}; one of the metadata events follows. */
+    /**
+     * Writes {@code next} if the ledger's metadata is still at {@code version}. The result arrives as a metadata event.
+     */
     void compareAndSet(LedgerMetadata next, int version);
 
-    /** Name replacements for {@code slots} of {@code members}, in that order. */
+    /** Chooses replacement bookies for {@code slots} of {@code members}, in the order of the slots. */
     Choice pick(List<BookieId> members, List<Integer> slots);
 
-    /** Bytes of adds that are open at {@code bookie}, those of other ledgers of this loop included; answers inside the call. */
+    /** Returns the bytes of unacknowledged adds to {@code bookie}, including those of other ledgers on this loop. */
     long outstandingBytes(BookieId bookie);
 
-    /** The part of {@link #outstandingBytes} that is of this ledger, about; asked for only where the whole tells of a bookie that may be too far behind. */
+    /**
+     * Estimates this ledger's share of {@link #outstandingBytes}. Called only if the total suggests that a bookie is
+     * lagging.
+     */
     default long ownOutstandingBytes(BookieId bookie) {
         return outstandingBytes(bookie);
     }
 
-    /** Whether {@code bookie}, which has failed, is there again, as far as is known; answers inside the call. */
+    /** Returns whether a failed bookie appears to be available again. */
     default boolean isBack(BookieId bookie) {
         return false;
     }
 
-    /** {@code bookie} failed: others may want to avoid it. */
+    /** Reports that {@code bookie} failed, so that other writers can avoid it. */
     void suspected(BookieId bookie, String why);
 
-    /** Call {@link AppendProtocol#onSlotRetry} after a pause. */
+    /** Schedules a call of {@link AppendProtocol#onSlotRetry} after a backoff. */
     void retrySlot(int slot, int tenure, long pauseNanos);
 
-    /** Call {@link AppendProtocol#onChangeRetry} after a pause. */
+    /** Schedules a call of {@link AppendProtocol#onChangeRetry} after a backoff. */
     void retryChange(long pauseNanos);
 
-    /** An append succeeded; called in id order. */
+    /** Reports a successful append. Called in entry id order. */
     void acknowledged(T waiter, long entry);
 
-    /** An append failed; called in id order, after all that succeeded. */
+    /** Reports a failed append. Called in entry id order, after all successful appends. */
     void failed(T waiter, LedgerException why);
 
-    /** The ensemble changed, as {@code metadata} says. */
+    /** Reports that an ensemble change was committed to {@code metadata}. */
     void changed(LedgerMetadata metadata);
 
-    /** Closed as asked; the last effect. */
+    /** Reports that the ledger was closed as requested. No effect follows. */
     void closed(LedgerMetadata metadata);
 
-    /** Ended otherwise; the last effect. */
+    /** Reports that the writer failed or was abandoned. No effect follows. */
     void ended(WriterFailure why);
 }

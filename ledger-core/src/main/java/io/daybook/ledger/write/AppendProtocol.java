@@ -18,23 +18,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writer of one ledger as a state machine: events in, {@link AppendEffects} out; no I/O, no clock, no threads (R95).
+ * The state machine of a ledger's writer. It decides when an entry is acknowledged (R42, R43), replaces failed bookies
+ * (R46) and closes the ledger (R57). It receives events and requests {@link AppendEffects}, and has no I/O, clock or
+ * threads of its own (R95).
  *
- * <p>It decides what counts as acknowledged (R42, R43), replaces bookies that fail (R46) and seals the ledger (R57). Its states, and which may follow:
+ * <p>States and transitions:
  *
  * <ul>
- *   <li>{@link Mode#RUN}: entries are sent, and confirmed in order. To CHANGING when a bookie has failed and others can take its place; to CLOSING when
- *       close was asked for and nothing is pending any more, or when the bookies have changed too often; to DEAD when a bookie was fenced, too few are left, or
- *       the writer is abandoned.
- *   <li>{@link Mode#CHANGING}: entries are sent, none is confirmed (R43). To RUN when the new list is committed, or has to wait; to DEAD when there is another owner.
- *   <li>{@link Mode#CLOSING}: nothing is sent or confirmed. To DEAD when the end is committed, be it ours or another.
- *   <li>{@link Mode#DEAD}: answers only tell which copies are missing (R45).
+ *   <li>{@link Mode#RUN}: entries are sent, and confirmed in order. Moves to CHANGING when a bookie has failed and a
+ *       replacement is available. Moves to CLOSING when a close was requested and no entry is pending, or after too
+ *       many ensemble changes. Moves to DEAD when the ledger is fenced, too few bookies remain, or the writer is
+ *       abandoned.
+ *   <li>{@link Mode#CHANGING}: entries are sent, but none is confirmed (R43). Moves to RUN when the new ensemble is
+ *       committed or the change is postponed, and to DEAD if another client has taken over the ledger.
+ *   <li>{@link Mode#CLOSING}: nothing is sent or confirmed. Moves to DEAD when the ledger is closed, by this writer or
+ *       by another client.
+ *   <li>{@link Mode#DEAD}: responses are only used to track missing replicas (R45).
  * </ul>
  *
- * <p>Whoever drives it calls one event at a time; effects that complete an append may lead to another {@link #append} inside the call.
- * A {@link io.daybook.base.error.BrokenInvariantException} means that the driver must {@link #onBroken end} the handle (R96).
+ * <p>The driver delivers one event at a time, but an effect that completes an append may call {@link #append}
+ * reentrantly. If an event throws {@link io.daybook.base.error.BrokenInvariantException}, the driver must end the
+ * writer with {@link #onBroken} (R96).
  *
- * @param <T> what the driver wants back when an append has ended
+ * @param <T> the driver's context for an append, which is passed back when the append completes
  */
 public final class AppendProtocol<T> {
     private final LedgerId ledger;
@@ -52,14 +58,20 @@ public final class AppendProtocol<T> {
     private final MissingCopies copies;
 
     private Mode mode = Mode.RUN;
-    private boolean closing; // close was asked for; pending entries may still drain
-    private boolean draining = true; // unless close was asked for at once
-    private @Nullable WriterFailure sealBecause; // sealing by ourselves, because the ledger has changed too often
+    // Whether a close was requested. Pending entries may still be draining.
+    private boolean closing;
+    // Whether the close waits for pending entries. Cleared by closeNow().
+    private boolean draining = true;
+    // Set when the writer closes the ledger by itself, after too many ensemble changes.
+    private @Nullable WriterFailure sealBecause;
     private int changes;
     private long lastAddConfirmed = -1;
-    private long length; // payload bytes handed in
-    private long confirmedLength; // payload bytes up to lastAddConfirmed
-    private long largestConfirmed; // payload bytes
+    // Total payload bytes of all submitted entries.
+    private long length;
+    // Total payload bytes up to lastAddConfirmed.
+    private long confirmedLength;
+    // Payload size of the largest confirmed entry, in bytes.
+    private long largestConfirmed;
     private @Nullable WriterFailure failure;
 
     public AppendProtocol(
@@ -87,7 +99,7 @@ public final class AppendProtocol<T> {
         this.window = new AppendWindow<>(replication, 0, copies);
     }
 
-    /** Whether {@link #append} may be called; once false, false for good. */
+    /** Returns whether {@link #append} may be called. Once false, it stays false. */
     public boolean accepts() {
         return failure == null && !closing && sealBecause == null;
     }
@@ -104,7 +116,7 @@ public final class AppendProtocol<T> {
         return ensemble;
     }
 
-    /** Whether {@code slot} has failed and waits for another bookie. */
+    /** Returns whether the bookie in {@code slot} has failed and awaits replacement. */
     boolean failed(int slot) {
         return change.failed(slot);
     }
@@ -117,12 +129,12 @@ public final class AppendProtocol<T> {
         return lastAddConfirmed;
     }
 
-    /** Payload bytes of all entries handed in. */
+    /** Returns the total payload bytes of all submitted entries. */
     public long length() {
         return length;
     }
 
-    /** Whether each entry handed in was acknowledged. */
+    /** Returns whether every submitted entry has been acknowledged. */
     boolean idle() {
         return lastAddConfirmed == window.next() - 1;
     }
@@ -135,12 +147,12 @@ public final class AppendProtocol<T> {
         return window.bytes();
     }
 
-    /** Confirmed entries that lack a copy, as far as that is certain (R45). */
+    /** Returns the confirmed entries that are known to lack a replica (R45). */
     List<RepairHint> repairHints() {
         return copies.hints();
     }
 
-    /** Whether a bookie that works again lacks confirmed entries of the last fragment. */
+    /** Returns whether a bookie that is healthy again lacks confirmed entries of the last fragment. */
     boolean lastFragmentIsRepairable() {
         return copies.hints().stream()
                 .anyMatch(hint ->
@@ -148,22 +160,26 @@ public final class AppendProtocol<T> {
                                 && !change.failed(hint.slot()));
     }
 
-    /** Whether a bookie is failed, or an add to one that has failed is still in flight. */
+    /**
+     * Returns whether more replicas may go missing: a slot is failed, or an add to a failed bookie is still in flight.
+     */
     boolean mayMissMoreCopies() {
         return change.anyFailed() || !copies.settled();
     }
 
-    /** Whether {@link #repairHints()} will not change any more: the writer has ended, and so has each of its adds. */
+    /**
+     * Returns whether {@link #repairHints()} is final, because the writer has ended and none of its adds is in flight.
+     */
     boolean copiesSettled() {
         return mode == Mode.DEAD && copies.settled();
     }
 
-    /** Counts copies of confirmed entries whose adds have not ended as missing. */
+    /** Stops waiting for in-flight adds of confirmed entries, and counts their replicas as missing. */
     void giveUpCopies() {
         copies.giveUp();
     }
 
-    /** Why the writer ended otherwise than by close or abandon; null as long as it has not. */
+    /** Returns why the writer failed or was abandoned, or null if it is running or was closed normally. */
     @Nullable
     WriterFailure failure() {
         return failure;
@@ -172,17 +188,20 @@ public final class AppendProtocol<T> {
     // ---- events
 
     /**
-     * Sends entry {@link #nextEntry()}; only while {@link #accepts()}. Takes {@code body} over: the packaged entry, made with {@link
-     * #lastAddConfirmed()} and {@link #length()} plus {@code payloadBytes}.
+     * Sends entry {@link #nextEntry()}. May only be called while {@link #accepts()} is true.
+     *
+     * @param body the encoded entry, whose header holds {@link #lastAddConfirmed()} and {@link #length()} plus
+     *     {@code payloadBytes}; this method takes ownership
      */
     public void append(ByteBuf body, int payloadBytes, T waiter) {
-        Check.state(accepts(), "ledger %s takes no more entries", ledger);
+        Check.state(accepts(), "ledger %s accepts no more entries", ledger);
         long entry = window.next();
         length += payloadBytes;
         window.push(body, length, waiter);
         for (int i = 0; i < replication.writeQuorum(); i++) {
             int slot = replication.slot(entry, i);
-            if (!change.failed(slot)) { // a failed one gets it after its replacement, or a repair hint
+            if (!change.failed(slot)) {
+                // A failed slot is skipped. Its replacement receives the entry later, or the gap becomes a repair hint.
                 send(slot, entry);
             }
         }
@@ -192,8 +211,10 @@ public final class AppendProtocol<T> {
     }
 
     /**
-     * Adds of {@code entries}, from index {@code from} to before {@code to}, were answered with {@code status}, or failed without an answer because of {@code
-     * unanswered}.
+     * Handles one bookie's result for the adds of {@code entries[from]} to {@code entries[to - 1]}.
+     *
+     * @param status the status of the response; ignored if there was no response
+     * @param requestError why no response arrived, or null if one did
      */
     public void onAddReplies(
             BookieId bookie,
@@ -210,12 +231,15 @@ public final class AppendProtocol<T> {
             for (int i = from; i < to; i++) {
                 window.acknowledge(entries[i], slot);
             }
-            advance(); // not before all are counted, since an effect may come between
+            // Advance only after all acks are counted, because confirming an entry runs callbacks that can change the
+            // state.
+            advance();
             return;
         }
         for (int i = from; i < to; i++) {
             if (mode == Mode.DEAD || ensemble.tenure(slot) != tenure) {
-                copies.ended(slot, tenure, entries[i], stored); // counts in the fragment that is sealed only (R42)
+                // An ack from a replaced bookie counts only as a replica in its old fragment (R42).
+                copies.ended(slot, tenure, entries[i], stored);
             } else {
                 window.ended(entries[i], slot);
             }
@@ -228,20 +252,23 @@ public final class AppendProtocol<T> {
     private void onRefused(
             BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String unanswered) {
         if (unanswered == null && WriterFailure.isFatal(status)) {
-            if (mode != Mode.CLOSING) { // then the metadata decides, all entries are settled
-                trace.note("%s answered %s for entry %s: stopped at entry %s", bookie, status, entry, lastAddConfirmed);
+            if (mode != Mode.CLOSING) {
+                // While the ledger is closing, every entry is settled and the metadata write decides the outcome.
+                trace.note("%s responded with %s for entry %s: stopped at entry %s", bookie, status, entry, lastAddConfirmed);
                 die(WriterFailure.refused(ledger, status, bookie, entry));
             }
         } else if (ensemble.tenure(slot) == tenure) {
             if (unanswered == null && status == Status.BUSY) {
                 onBusy(slot, entry);
             } else {
-                onSlotFailed(slot, unanswered != null ? unanswered : "answered " + status);
+                onSlotFailed(slot, unanswered != null ? unanswered : "responded with " + status);
             }
         }
     }
 
-    /** The pause asked for by {@link AppendEffects#retrySlot} is over. */
+    /**
+     * Resends the entries that a busy bookie refused, after the backoff requested by {@link AppendEffects#retrySlot}.
+     */
     void onSlotRetry(int slot, int tenure) {
         if (mode == Mode.DEAD || ensemble.tenure(slot) != tenure || change.failed(slot)) {
             return;
@@ -254,17 +281,17 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** The pause asked for by {@link AppendEffects#retryChange} is over. */
+    /** Retries the ensemble change, after the backoff requested by {@link AppendEffects#retryChange}. */
     public void onChangeRetry() {
         retries.over();
         maybeChange();
     }
 
-    /** Bookies that have failed may be there again: those that are get their slots back, and what is pending (R46f). */
+    /** Gives each failed bookie that is available again its slot back, and resends the pending entries to it (R46f). */
     public void onBookiesBack() {
         long back = mode == Mode.RUN ? change.back(effects::isBack) : 0;
         if (back != 0) {
-            trace.note("there again: %s", change.explained(back));
+            trace.note("available again: %s", change.explained(back));
             window.settle(back);
             change.restore(back);
             busy.resetAll(back);
@@ -273,8 +300,8 @@ public final class AppendProtocol<T> {
     }
 
     /**
-     * {@code bookie} has been unregistered for a long time. While nothing is in flight that counts as a failure (R46e),
-     * unless the failure would end the writer: the bookie may be back before the next append.
+     * Handles a bookie that has been unregistered for a long time. An idle writer treats it as failed (R46e), unless
+     * that would end the writer, because the bookie may return before the next append.
      */
     void onMemberGone(BookieId bookie) {
         int slot = ensemble.members().indexOf(bookie);
@@ -282,11 +309,11 @@ public final class AppendProtocol<T> {
                 && idle()
                 && mode != Mode.DEAD
                 && (ensemble.keepsAckQuorum(change.failed() | 1L << slot) || canReplace(slot))) {
-            onSlotFailed(slot, "is not registered any more");
+            onSlotFailed(slot, "is no longer registered");
         }
     }
 
-    /** {@code bookie} would refuse the next add. Replaces it now if another bookie is available (R46g). */
+    /** Handles a bookie that would refuse the next add, by replacing it now if another bookie is available (R46g). */
     void onMemberRefusing(BookieId bookie, String why) {
         int slot = ensemble.members().indexOf(bookie);
         if (slot >= 0 && mode == Mode.RUN && accepts() && canReplace(slot) && change.fail(slot, why)) {
@@ -303,7 +330,7 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** Whether no entry of the last fragment has been confirmed. */
+    /** Returns whether no entry of the last fragment has been confirmed. */
     boolean lastFragmentEmpty() {
         return lastAddConfirmed < record.lastFragmentFrom();
     }
@@ -312,7 +339,7 @@ public final class AppendProtocol<T> {
         return effects.pick(ensemble.members(), List.of(slot)).complete();
     }
 
-    /** The conditional write asked for by {@link AppendEffects#compareAndSet} happened; {@code newVersion} is its version. */
+    /** Handles the success of the write requested by {@link AppendEffects#compareAndSet}. */
     public void onCommitted(int newVersion) {
         if (!record.writing() || mode == Mode.DEAD) {
             return;
@@ -327,13 +354,17 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** The conditional write did not happen: the ledger's record is {@code found}. Also tells of a write of ours whose reply was lost. */
+    /**
+     * Handles a compare-and-set that failed because the stored metadata is {@code found}. That can also be an earlier
+     * write of this writer whose response was lost.
+     */
     public void onConflict(LedgerMetadata found, int foundVersion) {
         if (!record.writing() || mode == Mode.DEAD) {
             return;
         }
         switch (record.conflict(found, foundVersion)) {
-            case ATTEMPTED_AGAIN -> {} // its outcome is told as well
+            // The retry's result arrives as another event.
+            case ATTEMPTED_AGAIN -> {}
             case APPLIED_EARLIER -> changed();
             case SEALED -> adopt(found);
             case IN_RECOVERY -> stopForRecovery();
@@ -341,7 +372,7 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** The conditional write did not happen: the ledger's record is gone. */
+    /** Handles a compare-and-set that failed because the ledger was deleted. */
     void onDeleted() {
         if (record.writing()) {
             trace.note("the ledger was deleted");
@@ -350,10 +381,13 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** The metadata store cannot be reached, and nothing was written. A change of bookies can wait: it goes on with those that are left (R46c). */
+    /**
+     * Handles a compare-and-set that wrote nothing because the metadata store is unreachable. An ensemble change is
+     * postponed, and the writer continues with the remaining bookies (R46c). A close fails.
+     */
     void onMetadataAway(String why, @Nullable Throwable cause) {
         if (mode == Mode.CHANGING) {
-            trace.note("the change has to wait: %s", why);
+            trace.note("the ensemble change is postponed: %s", why);
             record.stop();
             mode = Mode.RUN;
             retries.ask();
@@ -363,14 +397,17 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** The metadata store refused for good to write; {@code why} is a sentence. */
+    /**
+     * Handles a permanent failure of a metadata write by ending the writer. {@code why} becomes part of the error
+     * message.
+     */
     void onMetadataRefused(String why, @Nullable Throwable cause) {
         if (record.writing()) {
             die(WriterFailure.metadataRefused(ledger, why, cause));
         }
     }
 
-    /** Seals the ledger once nothing is pending any more; nothing can be appended from now on. */
+    /** Stops accepting appends, and closes the ledger once no entry is pending. */
     public void close() {
         if (accepts()) {
             closing = true;
@@ -378,7 +415,7 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** Seals the ledger at {@link #lastAddConfirmed()} without waiting: what is pending fails. */
+    /** Closes the ledger at {@link #lastAddConfirmed()} without waiting. Pending appends fail. */
     void closeNow() {
         if (failure == null && sealBecause == null) {
             closing = true;
@@ -387,7 +424,7 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** Ends without sealing: what is pending may or may not survive. */
+    /** Ends the writer without closing the ledger. Recovery may or may not keep the pending entries. */
     void abandon(WriterFailure why) {
         if (mode != Mode.DEAD) {
             trace.note("abandoned at entry %s", lastAddConfirmed);
@@ -395,25 +432,32 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** As above, since somebody wants it so. */
+    /** Ends the writer at its owner's request, without closing the ledger. */
     void abandon(String why) {
         abandon(WriterFailure.abandoned(why));
     }
 
-    /** Payload bytes of a pending entry. */
+    /** Returns the payload size of a pending entry. */
     int payloadBytes(long entry) {
         long before = entry == window.first() ? confirmedLength : window.length(entry - 1);
         return (int) (window.length(entry) - before);
     }
 
-    /** Whether {@code entry} is pending, takes at least {@code bytesMin} bytes, and has a larger payload than any that was confirmed. */
+    /**
+     * Returns whether {@code entry} is pending, has an encoded size of at least {@code bytesMin}, and has a larger
+     * payload than every confirmed entry.
+     */
     boolean outgrows(long entry, int bytesMin) {
         return window.pending(entry)
                 && window.body(entry).readableBytes() >= bytesMin
                 && payloadBytes(entry) > largestConfirmed;
     }
 
-    /** Repeats an add that failed and of which {@link #onAddReplies} was not told: it is told of this one instead. Returns false if the entry is not pending. */
+    /**
+     * Resends an add whose failure was withheld from {@link #onAddReplies}. The new result is reported instead.
+     *
+     * @return false if the entry is no longer pending
+     */
     boolean sendAgain(BookieId bookie, int slot, int tenure, long entry) {
         if (!window.pending(entry)) {
             return false;
@@ -422,20 +466,24 @@ public final class AppendProtocol<T> {
         return true;
     }
 
-    /** An invariant does not hold: ends the handle (R96). */
+    /** Ends the writer because an invariant was violated (R96). */
     void onBroken(RuntimeException broken) {
         if (mode != Mode.DEAD) {
-            trace.note("broken: %s", broken.getMessage());
+            trace.note("invariant violated: %s", broken.getMessage());
             die(WriterFailure.broken(ledger, broken));
         }
     }
 
     // ---- acknowledgements
 
-    /** Confirms what is complete, from the lowest pending entry on: no gap is jumped, and only in {@link Mode#RUN} (R43). */
+    /**
+     * Confirms pending entries in order while they have an ack quorum. Never skips an entry, and does nothing outside
+     * {@link Mode#RUN} (R43).
+     */
     private void advance() {
         while (mode == Mode.RUN && window.headComplete()) {
-            confirmHead(); // its effect may change anything
+            // This runs callbacks that can change any state, so the loop condition is evaluated afresh.
+            confirmHead();
         }
         maybeSeal();
     }
@@ -460,7 +508,8 @@ public final class AppendProtocol<T> {
         }
         window.refuse(entry, slot);
         if (busy.pausing(slot)) {
-            return; // one pause serves all entries the slot refused
+            // A backoff is already running, after which all refused entries are resent.
+            return;
         }
         if (busy.outOfPatience(slot)) {
             onSlotFailed(slot, "stayed too busy");
@@ -477,7 +526,7 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** Treats a bookie that is too far behind as failed, unless some write set cannot do without it. */
+    /** Treats a bookie that lags too far behind as failed, unless a write set needs it for its ack quorum. */
     private void replaceLaggard() {
         int slot = lag.laggard(ensemble, change.failed(), effects::outstandingBytes, effects::ownOutstandingBytes);
         if (slot >= 0 && ensemble.keepsAckQuorum(change.failed() | 1L << slot)) {
@@ -508,7 +557,8 @@ public final class AppendProtocol<T> {
                 }
             }
             case CHANGE -> {
-                mode = Mode.CHANGING; // the last confirmed id stands still until the new list is committed (R43)
+                // The LAC does not advance until the new ensemble is committed (R43).
+                mode = Mode.CHANGING;
                 propose(plan.members());
             }
         }
@@ -522,11 +572,11 @@ public final class AppendProtocol<T> {
                 from,
                 record.committed().lastFragment().firstEntry());
         trace.note("change from entry %s: %s to %s", from, ensemble.members(), members);
-        // used when that is certain (R46a)
+        // The new ensemble is used only after this write has succeeded (R46a).
         attempt(record.committed().withLastFragment(new Fragment(from, members)));
     }
 
-    /** Writes {@code next}, if the record as it is known permits that (R8, R9). */
+    /** Writes {@code next}, or stops the writer if the ledger is known to be no longer open (R8, R9). */
     private void attempt(LedgerMetadata next) {
         if (!record.attempt(next)) {
             stopForRecovery();
@@ -534,11 +584,11 @@ public final class AppendProtocol<T> {
     }
 
     private void stopForRecovery() {
-        trace.note("a newer owner recovers the ledger: stopped at entry %s (R9)", lastAddConfirmed);
+        trace.note("another client is recovering the ledger: stopped at entry %s (R9)", lastAddConfirmed);
         die(WriterFailure.recovered(ledger));
     }
 
-    /** The list of the last fragment is committed: uses it and goes on. */
+    /** Switches to the newly committed ensemble and resumes confirming entries. */
     private void changed() {
         install(record.committed().lastFragment());
         effects.changed(record.committed());
@@ -549,7 +599,7 @@ public final class AppendProtocol<T> {
     private void install(Fragment committed) {
         Check.state(
                 committed.firstEntry() == lastAddConfirmed + 1,
-                "the last confirmed id moved from %s to %s during a change",
+                "the LAC moved from %s to %s during an ensemble change",
                 committed.firstEntry() - 1,
                 lastAddConfirmed);
         changes++;
@@ -560,13 +610,14 @@ public final class AppendProtocol<T> {
         trace.note("committed %s from entry %s", ensemble, committed.firstEntry());
         mode = Mode.RUN;
         busy.resetAll(replaced);
-        window.withdrawAll(replaced, this::send); // what these slots had said does not count any more (R46 step 6)
+        // Discard the acks of the replaced bookies, and send the pending entries to their replacements (R46).
+        window.withdrawAll(replaced, this::send);
     }
 
-    // ---- the end
+    // ---- closing and failure
 
     private void sealForTooManyChanges() {
-        trace.note("changed bookies %s times: ends at entry %s (R46d)", changes, lastAddConfirmed);
+        trace.note("changed the ensemble %s times: closing at entry %s (R46d)", changes, lastAddConfirmed);
         sealBecause = WriterFailure.tooManyChanges(ledger, lastAddConfirmed, changes);
         seal();
     }
@@ -578,14 +629,19 @@ public final class AppendProtocol<T> {
     }
 
     private void seal() {
-        mode = Mode.CLOSING; // the last confirmed id stands still
+        // The LAC no longer advances.
+        mode = Mode.CLOSING;
         attempt(record.committed().withClosed(lastAddConfirmed, confirmedLength, CloseReason.CLEAN));
     }
 
+    /**
+     * Handles a ledger that another client closed. That is a success only if this writer was closing it at the same
+     * entry.
+     */
     private void adopt(LedgerMetadata found) {
         Check.state(
                 found.lastEntry() >= lastAddConfirmed,
-                "the ledger was sealed at entry %s although %s was acknowledged",
+                "the ledger was closed at entry %s although entry %s was acknowledged",
                 found.lastEntry(),
                 lastAddConfirmed);
         boolean same = found.lastEntry() == lastAddConfirmed && found.length() == confirmedLength;
@@ -632,14 +688,14 @@ public final class AppendProtocol<T> {
         effects.send(ensemble.member(slot), slot, ensemble.tenure(slot), entry, window.body(entry));
     }
 
-    /** Where a writer is in its life. */
+    /** The states of a writer; see the class comment for the transitions. */
     public enum Mode {
         RUN,
-        /** A new list of bookies is being committed; the last confirmed id stands still. */
+        /** A new ensemble is being committed. The LAC does not advance. */
         CHANGING,
-        /** The end is being committed. */
+        /** The closed state is being committed. */
         CLOSING,
-        /** Over; every event is ignored. */
+        /** The writer has ended. */
         DEAD
     }
 }

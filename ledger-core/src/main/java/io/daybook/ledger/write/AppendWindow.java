@@ -7,46 +7,57 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Entries that were sent and not yet acknowledged by an ack quorum, in id order without gaps (I10), and who has answered for each.
+ * A writer's entries in flight, in id order without gaps (I10), with the acknowledgements received for each.
  *
- * <p>A ring over primitive arrays: no object per entry beyond the caller's {@code waiter}. Confirmed entries stay known, without their bytes,
- * until their place is needed again and no add of theirs is open, so that late acknowledgements still count; who is missing then is told to
- * {@link Laggards} (R45). For the sake of open adds at most {@value #PLACES_REMEMBERED_MAX} entries are remembered.
+ * <p>The window is a ring buffer of arrays, so it allocates no object per entry. After an entry is confirmed, its body
+ * is released but its acks are still tracked, so that late acks count. The entry is evicted when its ring position is
+ * needed; any slots that have not acknowledged it by then are reported to the {@link MissingCopyListener} (R45). If an
+ * add of that entry is still in flight, the ring grows instead, up to {@value #TRACKED_ENTRIES_MAX} entries.
  *
- * <p><b>Buffers.</b> The window owns the bodies of pending entries and releases each when it is confirmed or dropped. Belongs
- * to one state machine.
+ * <p>The window owns the bodies of pending entries, and releases each when it is confirmed or dropped. Not thread-safe.
  */
 public final class AppendWindow<T> {
     private static final int PLACES_MIN = 256;
-    private static final int PLACES_REMEMBERED_MAX = 1 << 16; // 3 MiB of ring
+    // A ring of this capacity takes about 3 MiB.
+    private static final int PLACES_REMEMBERED_MAX = 1 << 16;
 
-    /** What an entry takes beside its payload, about. */
+    /** The approximate size of an entry beyond its payload. */
     private static final int OVERHEAD_BYTES = 64;
 
     private final Replication replication;
     private final Laggards laggards;
 
-    // What is known of one entry stands side by side: where a thousand writers take turns, each look elsewhere is a
-    // look into memory.
-    private static final int HELD = 2; // of each place: the body, the waiter
-    private static final int ANSWERS = 3; // of each place
-    private static final int ACKS = 0; // bit per slot
-    private static final int REFUSALS = 1; // bit per slot that was too busy and is asked again
-    private static final int OPEN = 2; // bit per slot that was sent the entry and has not answered
+    // The fields of one entry are adjacent in the arrays, because with a thousand writers on a loop, each additional
+    // array access is a cache miss.
+    // Elements per entry in the references array: the body and the waiter.
+    private static final int HELD = 2;
+    // Elements per entry in the slotMasks array, at the following three offsets.
+    private static final int ANSWERS = 3;
+    // Slots that have acknowledged the entry.
+    private static final int ACKS = 0;
+    // Slots that responded BUSY and need the entry resent.
+    private static final int REFUSALS = 1;
+    // Slots that were sent the entry and have not responded.
+    private static final int OPEN = 2;
 
     @SlotBits
     private long[] answers = new long[PLACES_MIN * ANSWERS];
 
     private @Nullable Object[] held = new Object[PLACES_MIN * HELD];
-    private long[] lengths = new long[PLACES_MIN]; // cumulative payload bytes
+    // The ledger's cumulative payload bytes at each entry.
+    private long[] lengths = new long[PLACES_MIN];
     private int mask = PLACES_MIN - 1;
 
-    private long remembered; // lowest id whose place is still its own
-    private long first; // lowest id that is not confirmed
-    private long next; // id of the next entry
-    private long bytes; // bodies held
+    // The lowest entry id that has not been evicted from the ring.
+    private long remembered;
+    // The lowest unconfirmed entry id.
+    private long first;
+    // The id of the next entry.
+    private long next;
+    // The total size of the pending bodies.
+    private long bytes;
 
-    /** A window whose first entry will be {@code firstEntry}. */
+    /** Creates a window whose first entry will be {@code firstEntry}. */
     public AppendWindow(Replication replication, long firstEntry, Laggards laggards) {
         this.replication = replication;
         this.laggards = laggards;
@@ -55,12 +66,12 @@ public final class AppendWindow<T> {
         this.next = firstEntry;
     }
 
-    /** Lowest id that is not confirmed; equals {@link #next} when none is pending. */
+    /** Returns the lowest unconfirmed entry id, which equals {@link #next} if no entry is pending. */
     public long first() {
         return first;
     }
 
-    /** Id the next entry gets. */
+    /** Returns the id of the next entry. */
     public long next() {
         return next;
     }
@@ -69,17 +80,17 @@ public final class AppendWindow<T> {
         return (int) (next - first);
     }
 
-    /** Lowest id whose acknowledgements are still known. */
+    /** Returns the lowest entry id whose acknowledgements are still tracked. */
     long remembered() {
         return remembered;
     }
 
-    /** Entries there is room for before it grows. */
+    /** Returns the number of entries that the ring can hold before it grows. */
     int places() {
         return mask + 1;
     }
 
-    /** Bytes of the bodies held. */
+    /** Returns the total size of the pending bodies. */
     long bytes() {
         return bytes;
     }
@@ -88,7 +99,7 @@ public final class AppendWindow<T> {
         return entryId >= first && entryId < next;
     }
 
-    /** Adds entry {@link #next()} at the end. Takes {@code body} over. */
+    /** Adds entry {@link #next()}, and takes ownership of {@code body}. */
     public void push(ByteBuf body, long cumulativeLength, T waiter) {
         if (next - first > mask) {
             grow();
@@ -111,29 +122,32 @@ public final class AppendWindow<T> {
         next++;
     }
 
-    /** Bytes of a pending entry; borrowed. */
+    /** Returns the body of a pending entry. The window keeps ownership. */
     public ByteBuf body(long entryId) {
         ByteBuf body = (ByteBuf) held[place(entryId) * HELD];
         Check.state(body != null, "entry %s is not pending", entryId);
         return body;
     }
 
-    /** Cumulative payload bytes of an entry still known. */
+    /** Returns the ledger's cumulative payload bytes at a tracked entry. */
     public long length(long entryId) {
         return lengths[(int) entryId & mask];
     }
 
-    /** Who has acknowledged an entry still known: bit per slot. */
+    /** Returns the slots that have acknowledged a tracked entry, as a bit mask. */
     long acks(long entryId) {
         return answers[((int) entryId & mask) * ANSWERS + ACKS];
     }
 
-    /** Notes that a pending entry was sent to {@code slot}, which has not answered yet. */
+    /** Records that a pending entry was sent to {@code slot}. */
     void sent(long entryId, int slot) {
         answers[((int) entryId & mask) * ANSWERS + OPEN] |= 1L << slot;
     }
 
-    /** About how many bytes {@code slot} was sent and has not answered; very many if that began before what is remembered. Looks at each entry. */
+    /**
+     * Estimates the bytes that were sent to {@code slot} and have no response yet, by scanning all tracked entries.
+     * Returns a huge value if the backlog reaches back to the oldest entries of a full ring.
+     */
     long openBytes(int slot) {
         long open = 0;
         for (long entry = next - 1; entry > remembered; entry--) {
@@ -147,26 +161,26 @@ public final class AppendWindow<T> {
         return open;
     }
 
-    /** Notes that what was sent to {@code slot} has ended without an acknowledgement. */
+    /** Records that an add to {@code slot} finished without an acknowledgement. */
     void ended(long entryId, int slot) {
         if (entryId >= remembered && entryId < next) {
             answers[((int) entryId & mask) * ANSWERS + OPEN] &= ~(1L << slot);
         }
     }
 
-    /** Counts an acknowledgement, unless the entry is not known any more. */
+    /** Records an acknowledgement, unless the entry has been evicted. */
     public void acknowledge(long entryId, int slot) {
         if (entryId < remembered || entryId >= next) {
             return;
         }
-        Check.state(replication.holds(slot, entryId), "slot %s has no part in entry %s", slot, entryId);
+        Check.state(replication.holds(slot, entryId), "slot %s is not in the write set of entry %s", slot, entryId);
         int at = ((int) entryId & mask) * ANSWERS;
         answers[at + ACKS] |= 1L << slot;
         answers[at + REFUSALS] &= ~(1L << slot);
         answers[at + OPEN] &= ~(1L << slot);
     }
 
-    /** Forgets an acknowledgement of a pending entry, because its slot changed hands (R46 step 6). */
+    /** Discards a slot's acknowledgement of a pending entry, because its bookie was replaced (R46). */
     public void withdraw(long entryId, int slot) {
         int at = place(entryId) * ANSWERS;
         answers[at + ACKS] &= ~(1L << slot);
@@ -174,7 +188,10 @@ public final class AppendWindow<T> {
         answers[at + OPEN] &= ~(1L << slot);
     }
 
-    /** As {@link #withdraw}, for all pending entries and a bit set of slots; {@code again} is told of each entry and slot. */
+    /**
+     * Discards the acknowledgements of all pending entries from the slots in a bit mask, and calls {@code resend} for
+     * each affected slot and entry.
+     */
     void withdrawAll(long slots, Copies again) {
         for (long entry = first; entry < next; entry++) {
             for (int i = 0; i < replication.writeQuorum(); i++) {
@@ -187,12 +204,12 @@ public final class AppendWindow<T> {
         }
     }
 
-    /** Notes that {@code slot} was too busy for a pending entry. */
+    /** Records that {@code slot} responded BUSY to a pending entry. */
     public void refuse(long entryId, int slot) {
         answers[place(entryId) * ANSWERS + REFUSALS] |= 1L << slot;
     }
 
-    /** Whether {@code slot} was too busy for a pending entry; forgets it. */
+    /** Returns whether {@code slot} responded BUSY to a pending entry, and clears that flag. */
     public boolean takeRefusal(long entryId, int slot) {
         int at = place(entryId) * ANSWERS + REFUSALS;
         boolean refused = (answers[at] & 1L << slot) != 0;
@@ -200,13 +217,14 @@ public final class AppendWindow<T> {
         return refused;
     }
 
-    /** Whether the lowest pending entry has its ack quorum. */
+    /** Returns whether the lowest pending entry has an ack quorum. */
     public boolean headComplete() {
         return first < next && Long.bitCount(answers[((int) first & mask) * ANSWERS + ACKS]) >= replication.ackQuorum();
     }
 
-    /** Confirms the lowest pending entry, or drops it: releases its body, returns its waiter. */
-    @SuppressWarnings("unchecked") // only push puts waiters in
+    /** Removes the lowest pending entry, to confirm or to drop it. Releases its body and returns its waiter. */
+    // Only push() stores waiters, so the cast is safe.
+    @SuppressWarnings("unchecked")
     public T take() {
         int at = place(first) * HELD;
         ByteBuf body = body(first);
@@ -219,7 +237,10 @@ public final class AppendWindow<T> {
         return waiter;
     }
 
-    /** Tells of confirmed entries that {@code slots} lack, and forgets about it. */
+    /**
+     * Reports the confirmed entries that the slots in a bit mask have not acknowledged, and stops tracking those
+     * replicas.
+     */
     void settle(long slots) {
         for (long entry = remembered; entry < first; entry++) {
             int at = ((int) entry & mask) * ANSWERS;
@@ -285,18 +306,21 @@ public final class AppendWindow<T> {
         mask = places - 1;
     }
 
-    /** Told of one copy after the other. */
+    /** Receives one replica, identified by slot and entry. */
     interface Copies {
         void accept(int slot, long entryId);
     }
 
-    /** Told of confirmed entries that are on fewer bookies than they should be. */
+    /** Receives confirmed entries that are stored on fewer bookies than the write quorum. */
     public interface Laggards {
 
-        /** {@code entryId} is confirmed, but {@code slots}, a bit set, never acknowledged it and will not. */
+        /** Reports that the slots in a bit mask have not acknowledged a confirmed entry, and never will. */
         void missed(long entryId, long slots);
 
-        /** {@code entryId} is confirmed; {@code slots}, a bit set, were sent it and have not answered. The window counts their answer no more. */
+        /**
+         * Reports that the slots in a bit mask still have an add of a confirmed entry in flight. The window no longer
+         * tracks those responses.
+         */
         default void late(long entryId, long slots) {
             missed(entryId, slots);
         }

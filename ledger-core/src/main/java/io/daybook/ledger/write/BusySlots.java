@@ -3,25 +3,27 @@ package io.daybook.ledger.write;
 import java.time.Duration;
 
 /**
- * Patience with bookies that say they are too busy: a pause per slot that doubles, until the slot says yes again or counts as failed.
- * Belongs to one state machine.
+ * Tracks exponential backoff for bookies that respond BUSY. A slot's backoff doubles with each retry, until the bookie
+ * accepts an add or the retries are exhausted and it counts as failed. Not thread-safe.
  */
 public final class BusySlots {
-    /** Pauses in a row before a slot has failed: together about two thirds of a second. */
+    /** The number of consecutive retries before a slot counts as failed. Their backoffs add up to about 640 ms. */
     private static final int ROUNDS_MAX = 7;
 
     private static final Duration PAUSE = Duration.ofMillis(5);
 
-    private final int[] rounds; // pauses since the slot last said yes
+    // Retries per slot since its last successful add.
+    private final int[] rounds;
     private final boolean[] pausing;
-    private boolean patient; // whether any slot has rounds
+    // Whether any slot has ever backed off. Saves an array write per ack in the common case.
+    private boolean patient;
 
     public BusySlots(int slots) {
         this.rounds = new int[slots];
         this.pausing = new boolean[slots];
     }
 
-    /** Whether a pause is running, which serves whatever the slot refuses meanwhile. */
+    /** Returns whether a backoff is running for the slot. It also covers adds that the slot refuses in the meantime. */
     public boolean pausing(int slot) {
         return pausing[slot];
     }
@@ -30,7 +32,7 @@ public final class BusySlots {
         return rounds[slot] == ROUNDS_MAX;
     }
 
-    /** Begins a pause; returns its length. */
+    /** Starts a backoff and returns its length in nanoseconds. */
     public long pauseNanos(int slot) {
         pausing[slot] = true;
         patient = true;
@@ -41,20 +43,20 @@ public final class BusySlots {
         pausing[slot] = false;
     }
 
-    /** The slot said yes. */
+    /** Resets the retry count after a successful add. */
     public void accepted(int slot) {
         if (patient) {
             rounds[slot] = 0;
         }
     }
 
-    /** Another bookie holds the slot. */
+    /** Clears the slot's state, because its bookie was replaced. */
     public void reset(int slot) {
         rounds[slot] = 0;
         pausing[slot] = false;
     }
 
-    /** As {@link #reset}, for a bit set of slots. */
+    /** Clears the state of the slots in a bit mask. */
     void resetAll(long slots) {
         for (int slot = 0; slot < rounds.length; slot++) {
             if ((slots & 1L << slot) != 0) {

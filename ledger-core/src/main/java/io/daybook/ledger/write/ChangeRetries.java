@@ -2,7 +2,7 @@ package io.daybook.ledger.write;
 
 import java.util.function.LongConsumer;
 
-/** When a writer looks again at failed bookies for which nobody could step in: after pauses that double until somebody has. Belongs to one state machine. */
+/** Schedules retries of an ensemble change that could not be made, with exponential backoff. Not thread-safe. */
 final class ChangeRetries {
     private static final long PAUSE_NANOS = 200_000_000;
     private static final long PAUSE_NANOS_MAX = 10_000_000_000L;
@@ -11,12 +11,16 @@ final class ChangeRetries {
     private long nextNanos = PAUSE_NANOS;
     private boolean asked;
 
-    /** @param pause begins a pause, {@link #over} follows */
+    /**
+     * Creates the schedule.
+     *
+     * @param scheduler starts a timer with the given nanoseconds, and calls {@link #onTimer} when it fires
+     */
     ChangeRetries(LongConsumer pause) {
         this.pause = pause;
     }
 
-    /** Begins a pause; false if one is running. */
+    /** Schedules a retry. Returns false if one is already scheduled. */
     boolean ask() {
         if (asked) {
             return false;
@@ -31,7 +35,7 @@ final class ChangeRetries {
         asked = false;
     }
 
-    /** The next pause is a short one again. */
+    /** Returns to the initial backoff. */
     void reset() {
         nextNanos = PAUSE_NANOS;
     }

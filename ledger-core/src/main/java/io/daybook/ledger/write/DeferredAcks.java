@@ -13,17 +13,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acknowledgements from memory, until a force has made them count (R106–R110). Stands between bookies that answer before they sync and the {@link
- * AppendProtocol}, which is told that an add is stored when the entry is on disk, and no earlier.
+ * Tracks the acknowledgements of a deferred-sync writer until a force makes them durable (R106–R110). Bookies may
+ * acknowledge such adds from memory, but the {@link AppendProtocol} must only see acknowledgements of entries that are
+ * on disk. This class sits between them.
  *
- * <p>A slot's yes to an entry is first <i>accepted</i>: remembered with the connection that brought it. When the slot confirms a force that was sent over
- * the same connection afterwards, the protocol is told, and only then may the last confirmed id move (R108). When the slot fails or its connection changes,
- * what it accepted and did not sync is void (R107): for the protocol these adds have failed. At most one force is in flight per slot; what is accepted
- * meanwhile is covered by the next.
+ * <p>An entry that a bookie has acknowledged is <i>accepted</i>, and is recorded together with the connection that
+ * carried the response. When a later force on the same connection succeeds, the entry is reported to the protocol,
+ * which may then advance the LAC (R108). If the bookie fails or the connection changes first, its unsynced adds are
+ * reported as failed (R107). At most one force is in flight per slot; the next force covers the entries accepted in the
+ * meantime.
  *
- * <p>Events in, {@link Effects} out, as for the protocol. {@link #update} must follow each event, those of the protocol included. Belongs to one loop.
+ * <p>Like the protocol, this class receives events and requests {@link Effects}. The driver must call {@link #update}
+ * after each event, including the protocol's events. Confined to one loop.
  *
- * @param <T> what waits for an append or a force
+ * @param <T> the driver's context for an append or a force
  */
 final class DeferredAcks<T> {
     private static final int FORCES_MAX = 10_000;
@@ -33,22 +36,29 @@ final class DeferredAcks<T> {
     private final int ackQuorum;
     private final Slot[] slots;
 
-    private final ArrayDeque<T> appends = new ArrayDeque<>(); // of the entries after lastAddAccepted
+    // The waiters of the entries after lastAddAccepted.
+    private final ArrayDeque<T> appends = new ArrayDeque<>();
+    // For each entry after lastAddAccepted, a bit mask of the slots that have it in memory or on disk.
     private final TreeMap<Long, Long> holders =
-            new TreeMap<>(); // of these: bit per slot that has it, in memory or on disk
-    private final ArrayDeque<Force<T>> forces = new ArrayDeque<>(); // by entry
+            new TreeMap<>();
+    // Pending force() calls, in entry order.
+    private final ArrayDeque<Force<T>> forces = new ArrayDeque<>();
     private long lastAddAccepted = -1;
-    private long wanted = -1; // highest entry that somebody wants forced
+    // The highest entry id for which a force was requested.
+    private long wanted = -1;
     private boolean closesAtOnce;
 
-    /** What a bookie has accepted and not synced, since it holds its slot. */
+    /** The adds that one bookie has accepted but not synced during its tenure of a slot. */
     private static final class Slot {
         private final BookieId bookie;
         private final int tenure;
-        private int connection; // that brought the answers below
-        private List<Long> accepted = new ArrayList<>(); // since the last force was sent
+        // The connection that carried the acknowledgements below.
+        private int connection;
+        // Entries accepted since the last force was sent.
+        private List<Long> accepted = new ArrayList<>();
         private long lowestAccepted = Long.MAX_VALUE;
-        private List<Long> forcing = List.of(); // covered by the force in flight
+        // Entries covered by the force in flight.
+        private List<Long> forcing = List.of();
         private boolean forceOpen;
         private boolean failed;
 
@@ -65,22 +75,25 @@ final class DeferredAcks<T> {
         }
     }
 
-    /** Somebody who wants everything up to {@code entry} on disk. */
+    /** A force() call that waits until all entries up to {@code entry} are confirmed. */
     private record Force<T>(long entry, T waiter) {}
 
-    /** What is to be done, and who is to be told. */
+    /** The actions that the driver performs. */
     interface Effects<T> {
 
-        /** Ask {@code bookie} to sync what it answered over {@code connection}, over that one only; {@link #onForceReply} follows. */
+        /**
+         * Sends a force to {@code bookie}, only over the given connection. The result arrives through
+         * {@link #onForceReply}.
+         */
         void force(BookieId bookie, int slot, int tenure, int connection);
 
-        /** An ack quorum has the entry in memory; called in id order. */
+        /** Reports that an ack quorum has the entry in memory. Called in entry id order. */
         void accepted(T waiter, long entry);
 
-        /** What was accepted when {@code waiter} asked for a force is confirmed. */
+        /** Reports that the entries that were accepted when {@code waiter} requested a force are confirmed. */
         void forced(T waiter, long lastAddConfirmed);
 
-        /** The force failed. */
+        /** Reports that a force failed. */
         void failed(T waiter, LedgerException why);
     }
 
@@ -98,23 +111,23 @@ final class DeferredAcks<T> {
         return new Slot(protocol.ensemble().member(slot), protocol.ensemble().tenure(slot));
     }
 
-    /** Highest id up to which each entry was accepted by an ack quorum; never falls (R106). */
+    /** Returns the highest id up to which every entry was accepted by an ack quorum. It never decreases (R106). */
     long lastAddAccepted() {
         return Math.max(lastAddAccepted, protocol.lastAddConfirmed());
     }
 
     // ---- events
 
-    /** The protocol is about to get the next entry. */
+    /** Registers the waiter of the entry that the protocol is about to receive. */
     void pushed(T append) {
         appends.add(append);
     }
 
-    /** {@code bookie} has {@code entry}, perhaps in memory only; {@code connection} brought the answer. */
+    /** Handles a successful add response, which means that {@code bookie} has the entry at least in memory. */
     void onAccepted(BookieId bookie, int slot, int tenure, long entry, int connection) {
         Slot at = slots[slot];
         if (protocol.mode() == Mode.DEAD || at.failed || at.tenure != tenure) {
-            lost(bookie, slot, tenure, List.of(entry), "was not asked to sync what it had accepted");
+            lost(bookie, slot, tenure, List.of(entry), "was not asked to sync the entries it had accepted");
             return;
         }
         protocol.busy.accepted(slot);
@@ -122,7 +135,7 @@ final class DeferredAcks<T> {
         at.accepted.add(entry);
         at.lowestAccepted = Math.min(at.lowestAccepted, entry);
         if (unsynced && at.connection != connection) {
-            drop(slot, "lost the connection over which it had accepted entries it was not asked to sync");
+            drop(slot, "lost its connection before the entries it had accepted were synced");
             return;
         }
         at.connection = connection;
@@ -132,7 +145,7 @@ final class DeferredAcks<T> {
         ask(slot);
     }
 
-    /** Wants on disk what is accepted now; {@code waiter} hears when it is (R108). */
+    /** Forces all entries accepted so far, and notifies {@code waiter} when they are confirmed (R108). */
     void force(T waiter) {
         WriterFailure failure = protocol.failure();
         if (lastAddAccepted() == protocol.lastAddConfirmed()) {
@@ -143,7 +156,7 @@ final class DeferredAcks<T> {
             effects.failed(
                     waiter,
                     new LedgerException.WindowFull(
-                            "%d forces of this ledger are under way, the most allowed; wait for one of them"
+                            "%d forces of this ledger are in flight, which is the maximum; wait for one to complete"
                                     .formatted(FORCES_MAX)));
         } else {
             forces.add(new Force<>(lastAddAccepted(), waiter));
@@ -151,16 +164,21 @@ final class DeferredAcks<T> {
         }
     }
 
-    /** As above, but nobody waits for it. */
+    /** Forces all entries accepted so far, without a waiter. */
     void force() {
         want(lastAddAccepted());
     }
 
-    /** A force was answered with {@code status}, or failed without an answer because of {@code unanswered}. */
+    /**
+     * Handles the result of a force.
+     *
+     * @param requestError why no response arrived, or null if one did
+     */
     void onForceReply(int slot, int tenure, Status status, @Nullable String unanswered) {
         Slot at = slots[slot];
         if (at.tenure != tenure) {
-            return; // of a replaced bookie: what it had accepted is void
+            // The bookie was replaced, and its accepted entries were already discarded.
+            return;
         }
         at.forceOpen = false;
         if (unanswered == null && status == Status.OK) {
@@ -171,39 +189,48 @@ final class DeferredAcks<T> {
         } else {
             drop(
                     slot,
-                    "did not sync what it had accepted: " + (unanswered != null ? unanswered : "answered " + status));
+                    "did not sync the entries it had accepted: " + (unanswered != null ? unanswered : "responded with " + status));
         }
     }
 
-    /** Closes the ledger, but forces first (R110): {@code atOnce} what is accepted, else everything. */
+    /**
+     * Forces the ledger and then closes it (R110).
+     *
+     * @param immediately whether to wait only for the accepted entries instead of all submitted ones
+     */
     void close(boolean atOnce) {
         closesAtOnce |= atOnce;
         want(Long.MAX_VALUE);
         protocol.close();
     }
 
-    /** Whether {@code next} would close the ledger below an entry that was accepted: that is never written (R110). */
+    /**
+     * Returns whether {@code next} would close the ledger before an accepted entry. Such metadata must not be written
+     * (R110).
+     */
     boolean cutsOff(LedgerMetadata next) {
         return next.closed() && next.lastEntry() < lastAddAccepted();
     }
 
-    /** After each event: forgets what is void, and tells who waits. */
+    /** Discards the acknowledgements of failed or replaced bookies, and completes waiters. Called after each event. */
     void update() {
         for (int slot = 0; slot < slots.length; slot++) {
             boolean replaced = slots[slot].tenure != protocol.ensemble().tenure(slot);
             if (replaced || protocol.failed(slot) && !slots[slot].failed) {
                 slots[slot].failed = true;
-                drop(slot, "failed before it had synced what it had accepted");
+                drop(slot, "failed before syncing the entries it had accepted");
             }
             if (replaced) {
                 slots[slot] = holder(slot);
             }
-            if (protocol.mode() == Mode.DEAD && !slots[slot].accepted.isEmpty()) { // no further force will be sent
+            if (protocol.mode() == Mode.DEAD && !slots[slot].accepted.isEmpty()) {
+                // No further force will be sent.
                 Slot at = slots[slot];
-                lost(at.bookie, slot, at.tenure, at.takeAccepted(), "was not asked to sync what it had accepted");
+                lost(at.bookie, slot, at.tenure, at.takeAccepted(), "was not asked to sync the entries it had accepted");
             }
         }
-        while (lastAddAccepted < protocol.lastAddConfirmed()) { // told by the protocol
+        while (lastAddAccepted < protocol.lastAddConfirmed()) {
+            // The protocol has already completed these appends.
             nextAccepted();
         }
         while (protocol.mode() == Mode.RUN
@@ -233,14 +260,15 @@ final class DeferredAcks<T> {
         }
     }
 
-    /** Moves {@link #lastAddAccepted} to the next entry; returns who waits for that. */
+    /** Advances {@link #lastAddAccepted} by one, and returns the waiter of that entry. */
     private T nextAccepted() {
         holders.remove(++lastAddAccepted);
         return appends.remove();
     }
 
     private void want(long entry) {
-        if (entry > wanted) { // what is accepted below is asked for as soon as it can be
+        if (entry > wanted) {
+            // Lower entries that are accepted later are forced when their acknowledgements arrive.
             wanted = entry;
             for (int slot = 0; slot < slots.length; slot++) {
                 ask(slot);
@@ -248,7 +276,9 @@ final class DeferredAcks<T> {
         }
     }
 
-    /** Sends a force to {@code slot}, if one is wanted that covers anything. */
+    /**
+     * Sends a force to {@code slot} if none is in flight and the slot has unsynced entries for which one was requested.
+     */
     private void ask(int slot) {
         Slot at = slots[slot];
         if (!at.forceOpen && at.lowestAccepted <= wanted && !at.accepted.isEmpty()) {
@@ -258,7 +288,7 @@ final class DeferredAcks<T> {
         }
     }
 
-    /** What the holder of {@code slot} has accepted and not synced is void (R107). */
+    /** Discards the entries that the bookie in {@code slot} has accepted but not synced (R107). */
     private void drop(int slot, String why) {
         Slot at = slots[slot];
         List<Long> unsynced = new ArrayList<>(at.forcing);
@@ -268,7 +298,7 @@ final class DeferredAcks<T> {
         lost(at.bookie, slot, at.tenure, unsynced, why);
     }
 
-    /** For the protocol these adds have failed, and with them the slot, if {@code bookie} still holds it. */
+    /** Reports adds to the protocol as failed. That also fails the slot if {@code bookie} still holds it. */
     private void lost(BookieId bookie, int slot, int tenure, List<Long> entries, String why) {
         protocol.onAddReplies(bookie, slot, tenure, ids(entries), 0, entries.size(), Status.UNKNOWN_STATE, why);
     }

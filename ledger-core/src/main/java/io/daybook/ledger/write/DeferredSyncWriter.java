@@ -19,13 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer whose appends complete when an ack quorum has the entry in memory, and whose {@link #force} confirms them (R106).
+ * A writer whose appends complete when an ack quorum has the entry in memory, and whose {@link #force} confirms them
+ * (R106).
  *
- * <p>It sends adds that bookies may answer before they sync, keeps the answers in {@link DeferredAcks}, and lets the writer it extends hear of an add when the
- * entry is on disk. That writer completes each append then, which is the second time here, and has no effect.
+ * <p>It sends adds with the deferred-sync flag and passes the responses to {@link DeferredAcks}. The superclass learns
+ * of an add only when the entry is on disk. It then completes the append's promise a second time, which has no effect.
  */
 final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effects<Promise<Long>> {
-    private final DeferredAcks<Promise<Long>> acks = new DeferredAcks<>(protocol, this); // loop only
+    // Confined to the loop.
+    private final DeferredAcks<Promise<Long>> acks = new DeferredAcks<>(protocol, this);
     private volatile long accepted = -1;
 
     DeferredSyncWriter(NewLedger made, ClientLoop home) {
@@ -40,7 +42,10 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
         super.push(payload, bytes, promise);
     }
 
-    /** Entries stay until they are forced, so they get memory of their own: each would keep a chunk of others alive. */
+    /**
+     * Encodes the entry into a buffer of its own. Entries are retained until they are forced, and a slice of a shared
+     * chunk would keep the whole chunk alive.
+     */
     @Override
     ByteBuf pack(long entry, long lastAddConfirmed, long length, ByteBuf payload) {
         return digest.pack(ledger.value(), entry, lastAddConfirmed, length, payload, Buffers.POOL);
@@ -98,7 +103,8 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
 
     @Override
     public void accepted(Promise<Long> waiter, long entry) {
-        accepted = entry; // before anybody hears of it
+        // Published before the callbacks run.
+        accepted = entry;
         waiter.complete(entry);
     }
 
@@ -112,11 +118,12 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
         return loop.inLoop() ? acks.lastAddAccepted() : Math.max(accepted, lastAddConfirmed());
     }
 
-    /** Payloads are kept until they are forced: a window that fills up forces by itself (R109). */
+    /** Also starts a force when the window fills up, because only a force releases the payloads (R109). */
     @Override
     void afterEvent() {
         try {
-            acks.update(); // first, so that the force covers what was accepted in this event
+            // Update first, so that the force covers the entries accepted in this event.
+            acks.update();
             if (!writable() || progress.halfFull()) {
                 acks.force();
             }
@@ -131,7 +138,10 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
         return super.idle() || acks.lastAddAccepted() == protocol.nextEntry() - 1 && progress.handed() == 0;
     }
 
-    /** While something is unforced the protocol waits for its bookies; a force shows whether this one answers. */
+    /**
+     * Also starts a force. The protocol only replaces an unregistered bookie when it is idle, and a force either
+     * confirms the pending entries or reveals the failure.
+     */
     @Override
     void onMemberGone(BookieId gone) {
         acks.force();
@@ -145,7 +155,8 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
 
     @Override
     public void compareAndSet(LedgerMetadata next, int version) {
-        if (acks.cutsOff(next)) { // the protocol wants to end a ledger that has changed its bookies too often
+        if (acks.cutsOff(next)) {
+            // The protocol is closing the ledger because of too many ensemble changes.
             wake(() -> event(() -> protocol.abandon(WriterFailure.tooManyChangesToSeal(
                     ledger, protocol.lastAddConfirmed(), home.config().ensembleChangesMax()))));
         } else {

@@ -9,17 +9,21 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Which slots have failed and what can be done about it: steps 1, 3 and 4 of an ensemble change (R46). The writer commits the result
- * to metadata before using it; a recoverer uses it at once but tells nobody before it closes the ledger (R52).
+ * Tracks the failed slots of an ensemble and plans their replacement (R46). A writer commits the planned ensemble to
+ * metadata before using it. A recovery uses it immediately, and publishes it only when it closes the ledger (R52).
  *
- * <p>A slot stays failed until another bookie holds it, or its own one is back. Belongs to one state machine; decides only, does nothing.
+ * <p>A slot stays failed until its bookie is replaced or returns. This class performs no I/O and is not thread-safe.
  */
 public final class EnsembleChange {
-    /** When not all failed slots can be replaced, parts of so many are tried; what is left over is the next round's. */
+    /**
+     * If not all failed slots can be replaced, subsets of at most this many are tried. The rest wait for the next
+     * change.
+     */
     private static final int PART_SLOTS_MAX = 8;
 
     private final Ensemble ensemble;
-    private final String[] reasons; // of failed slots
+    // The failure reason of each failed slot.
+    private final String[] reasons;
 
     @SlotBits
     private long failed;
@@ -29,7 +33,7 @@ public final class EnsembleChange {
         this.reasons = new String[ensemble.size()];
     }
 
-    /** Notes that the bookie now at {@code slot} failed; returns false if that was known. */
+    /** Marks the bookie in {@code slot} as failed. Returns false if it was already marked. */
     public boolean fail(int slot, String why) {
         if ((failed & 1L << slot) != 0) {
             return false;
@@ -47,12 +51,12 @@ public final class EnsembleChange {
         return failed != 0;
     }
 
-    /** Failed slots, a bit set. */
+    /** Returns the failed slots as a bit mask. */
     public long failed() {
         return failed;
     }
 
-    /** Failed slots, ascending. */
+    /** Returns the failed slots in ascending order. */
     List<Integer> failedSlots() {
         List<Integer> slots = new ArrayList<>();
         for (int slot = 0; slot < ensemble.size(); slot++) {
@@ -64,10 +68,11 @@ public final class EnsembleChange {
     }
 
     /**
-     * What to do about the failed slots (R46 step 4): all replaced, or as many as can be while every write set keeps an ack quorum, no matter
-     * which; or nothing, if that is enough too.
+     * Plans the replacement of the failed slots (R46). Replaces all of them if possible, and otherwise the largest
+     * subset that leaves every write set with an ack quorum. If no such subset can be replaced, the verdict says
+     * whether the writer can continue.
      *
-     * @param picker asked for some of the failed slots at a time
+     * @param picker chooses replacements; it may be called for several subsets
      */
     public Plan plan(Picker picker) {
         List<Integer> slots = failedSlots();
@@ -77,11 +82,10 @@ public final class EnsembleChange {
         }
         int candidates = Math.min(slots.size(), PART_SLOTS_MAX);
         for (int size = Math.min(slots.size() - 1, candidates); size > 0; size--) {
-            for (int part = 1; part < 1 << candidates; part++) {
-                if (Integer.bitCount(part) != size) {
+            for (int mask = 1; mask < 1 << candidates; mask++) { if (Integer.bitCount(mask) != size) {
                     continue;
                 }
-                List<Integer> some = part(slots, part);
+                List<Integer> some = part(slots, mask);
                 if (ensemble.keepsAckQuorum(failed & ~bits(some))) {
                     Choice choice = picker.pick(ensemble.members(), some);
                     if (choice.complete()) {
@@ -120,14 +124,14 @@ public final class EnsembleChange {
         return List.copyOf(next);
     }
 
-    /** Puts {@code next} into place; slots that changed hands are healthy again. Returns them. */
+    /** Installs a new ensemble and marks the replaced slots as healthy. Returns them as a bit mask. */
     public long install(List<BookieId> next) {
         long replaced = ensemble.install(next);
         failed &= ~replaced;
         return replaced;
     }
 
-    /** The failed slots whose bookies {@code isBack} says are there again. */
+    /** Returns a bit mask of the failed slots whose bookies have returned. */
     long back(Predicate<BookieId> isBack) {
         long back = 0;
         for (int slot : failedSlots()) {
@@ -136,18 +140,18 @@ public final class EnsembleChange {
         return back;
     }
 
-    /** The bookies of these failed slots hold them anew. */
+    /** Gives the failed slots in a bit mask back to their bookies, with new tenures. */
     void restore(long slots) {
         ensemble.renew(slots);
         failed &= ~slots;
     }
 
-    /** Failed slots with their bookies and reasons, for messages. */
+    /** Describes the bookies of all failed slots and their failure reasons, for messages. */
     public String explained() {
         return explained(failed);
     }
 
-    /** As the other, of some of them. */
+    /** Describes the bookies of the failed slots in a bit mask and their failure reasons, for messages. */
     String explained(long some) {
         StringBuilder text = new StringBuilder();
         for (int slot : failedSlots()) {
@@ -163,26 +167,26 @@ public final class EnsembleChange {
         return text.toString();
     }
 
-    /** What a round comes to. */
+    /** The result of planning. */
     public enum Verdict {
-        /** Go on with {@link Plan#members}. */
+        /** Continue with the ensemble in {@link Plan#members}. */
         CHANGE,
-        /** Nobody can step in, but every write set keeps an ack quorum: carry on and try again later. */
+        /** No replacement is available, but every write set still has an ack quorum. Continue, and retry later. */
         DEGRADED,
-        /** Some write set has no ack quorum left. */
+        /** At least one write set no longer has an ack quorum. */
         TOO_FEW
     }
 
-    /** Names bookies that may step in for {@code slots} of {@code members}, in that order. */
+    /** Chooses replacement bookies for {@code slots} of {@code members}, in the order of the slots. */
     public interface Picker {
         Choice pick(List<BookieId> members, List<Integer> slots);
     }
 
     /**
-     * What to do.
+     * A planned ensemble change.
      *
-     * @param members the list to go on with
-     * @param replacements what there was for all failed slots, for messages
+     * @param members the ensemble to continue with
+     * @param replacements the result of choosing replacements for all failed slots, for messages
      */
     public record Plan(Verdict verdict, List<BookieId> members, Choice replacements) {}
 }

@@ -19,19 +19,22 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer whose caller chooses the entry ids, around one that gives them in order: an append is held back until all lower ids were given (R40).
+ * A writer that accepts entry ids from the caller in any order (R40). It buffers each append until all lower ids have
+ * arrived, and then passes it to a {@link QuorumWriter}.
  *
- * <p>An entry above a gap could not be acknowledged anyway (I10); held back, it carries the true cumulative length, and if the gap is never
- * filled it has certainly not been applied. What is held is bounded in entries and bytes, and owned here. Threads as for the writer around which it is.
+ * <p>An entry after a gap could not be acknowledged anyway (I10). Buffering it gives it the correct cumulative length,
+ * and guarantees the outcome NOT_APPLIED if the gap is never filled. The buffer owns its payloads and is bounded in
+ * entries and bytes. The threading rules are those of {@link QuorumWriter}.
  */
 final class ExplicitIdWriter implements LedgerWriter {
     private final QuorumWriter writer;
     private final long entriesMax;
     private final long bytesMax;
-    private final TreeMap<Long, Held> held = new TreeMap<>(); // this and below: loop only
+    // This field and the next are confined to the loop.
+    private final TreeMap<Long, Held> held = new TreeMap<>();
     private long heldBytes;
 
-    /** One append; owns {@code payload}. */
+    /** A buffered append, which owns {@code payload}. */
     private record Held(ByteBuf payload, int bytes, Promise<Long> promise) {}
 
     ExplicitIdWriter(QuorumWriter writer, ClientSettings config) {
@@ -45,7 +48,7 @@ final class ExplicitIdWriter implements LedgerWriter {
     public CompletableFuture<Long> append(ByteBuf payload) {
         payload.release();
         throw new IllegalArgumentException(
-                "ledger %s was made for explicit ids; say which id the entry shall have".formatted(ledger()));
+                "ledger %s was created with explicit ids; pass the entry id to append".formatted(ledger()));
     }
 
     @Override
@@ -104,17 +107,17 @@ final class ExplicitIdWriter implements LedgerWriter {
     private @Nullable LedgerException refusal(long entryId, long next, int bytes) {
         if (entryId < next || held.containsKey(entryId)) {
             return new LedgerException.DuplicateEntry(
-                    "entry %d of ledger %s was given before; each id is taken once".formatted(entryId, ledger()));
+                    "entry %d of ledger %s was already appended; each id can be used only once".formatted(entryId, ledger()));
         }
         if (held.size() >= entriesMax || heldBytes + bytes > bytesMax) {
             return new LedgerException.WindowFull(
-                    "entry %d of ledger %s would wait for entry %d, and %d entries of %d bytes wait already; append entry %d first"
+                    "entry %d of ledger %s would wait for entry %d, but %d entries of %d bytes are already waiting; append entry %d first"
                             .formatted(entryId, ledger(), next, held.size(), heldBytes, next));
         }
         return null;
     }
 
-    /** The writer has ended: the missing id will not come any more. */
+    /** Fails all buffered appends, because the missing entry can no longer arrive. */
     private void failHeld() {
         while (!held.isEmpty()) {
             Map.Entry<Long, Held> lowest = held.pollFirstEntry();
@@ -123,12 +126,12 @@ final class ExplicitIdWriter implements LedgerWriter {
                     .promise
                     .completeExceptionally(new LedgerException.HandleClosed(
                             Outcome.NOT_APPLIED,
-                            "entry %d of ledger %s waited for entry %d, which was not given before the ledger's writer ended"
+                            "entry %d of ledger %s waited for entry %d, which was not appended before the writer ended"
                                     .formatted(lowest.getKey(), ledger(), writer.protocol.nextEntry())));
         }
     }
 
-    // ---- as the writer around which this is
+    // ---- delegation
 
     @Override
     public LedgerId ledger() {
@@ -195,9 +198,10 @@ final class ExplicitIdWriter implements LedgerWriter {
         return failingHeld(writer.closeNow());
     }
 
-    /** From a close on nobody can fill a gap any more, however long the close takes. */
+    /** Fails the buffered appends without waiting for the close to finish, because no gap can be filled any more. */
     private CompletableFuture<LedgerMetadata> failingHeld(CompletableFuture<LedgerMetadata> closed) {
-        writer.wake(this::failHeld); // if the loop has ended, so has the writer
+        // If the loop has stopped, the writer has ended and the appends have already failed.
+        writer.wake(this::failHeld);
         return closed;
     }
 

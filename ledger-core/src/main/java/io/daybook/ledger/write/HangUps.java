@@ -13,15 +13,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells bookies that fail, or that the network cuts off, from an entry that is too large for them. Stock bookies do not announce which frames they take, and close a
- * connection that brings a larger one without a word. So a large entry on which one hangs up is sent to it again, over a new connection; until that is answered, the
- * writer does not hear what else the bookie failed to answer. If two bookies hang up on the same entry again, it is the entry. Belongs to a writer's loop.
+ * Distinguishes an entry that exceeds the bookies' frame size limit from a bookie or network failure.
+ *
+ * <p>Apache BookKeeper's bookies do not advertise their limit, and close the connection without a response when a frame
+ * exceeds it. So when a bookie closes the connection during a large add, this class resends the entry over a new
+ * connection, and withholds that bookie's other failures from the writer until the result arrives. If two bookies
+ * disconnect again on the same entry, the entry is too large and the writer ends.
+ *
+ * <p>Thread safety: confined to the writer's loop.
  */
 final class HangUps {
-    /** No bookie is set to take less. */
+    /** Smaller entries are never suspected, because no bookie is configured with a lower limit. */
     private static final int SUSPECT_BYTES_MIN = 64 << 10;
 
-    /** Longer than a connection that was lost without an answer is left alone, and than most faults of a network that hit several at once. */
+    /**
+     * The delay before the entry is resent. It exceeds the initial reconnect backoff, and most network glitches that
+     * affect several connections.
+     */
     static final Duration PAUSE = Duration.ofMillis(250);
 
     private final LedgerId ledger;
@@ -29,12 +37,20 @@ final class HangUps {
     private final EntryLimit limit;
     private final Consumer<Runnable> later;
     private final Map<BookieId, Suspicion> suspicions = new TreeMap<>();
-    private final Map<BookieId, Long> refused = new TreeMap<>(); // the entry on which each hung up again
+    // The entry on which each bookie disconnected a second time.
+    private final Map<BookieId, Long> refused = new TreeMap<>();
 
-    /** An entry is sent again; {@code held} are the failures that the writer has not been told of, that of the entry first. */
+    /**
+     * An entry that is being resent. {@code withheld} reports the failures that the writer has not seen yet, starting
+     * with that of the entry itself.
+     */
     private record Suspicion(long entry, List<Runnable> held) {}
 
-    /** @param later runs a step of the writer after {@link #PAUSE} */
+    /**
+     * Creates the detector.
+     *
+     * @param scheduler runs a step as an event of the writer after {@link #RESEND_DELAY}
+     */
     HangUps(LedgerId ledger, AppendProtocol<?> protocol, EntryLimit limit, Consumer<Runnable> later) {
         this.ledger = ledger;
         this.protocol = protocol;
@@ -42,15 +58,17 @@ final class HangUps {
         this.later = later;
     }
 
-    /** Whether there is an entry that is sent again: then {@link #onAnswer} wants to know of successes, too. */
+    /** Returns whether an entry is being resent. If so, successful adds must also be passed to {@link #onAddResult}. */
     boolean waiting() {
         return !suspicions.isEmpty();
     }
 
     /**
-     * An add of {@code entry} ended, or several did if that is −1.
+     * Handles the result of an add.
      *
-     * @param tell tells the writer; run now, later, or not at all if the answer to the same add sent again takes its place
+     * @param entry the entry id, or -1 if the result covers several entries
+     * @param report passes the result to the writer; it runs now, later, or never if the result of the resent add
+     *     supersedes it
      */
     void onAnswer(
             BookieId bookie, int slot, int tenure, long entry, @Nullable UnreachableException failure, Runnable tell) {
@@ -76,7 +94,8 @@ final class HangUps {
 
     private void sendAgain(BookieId bookie, int slot, int tenure, Suspicion suspicion) {
         if (suspicions.get(bookie) == suspicion && !protocol.sendAgain(bookie, slot, tenure, suspicion.entry)) {
-            suspicions.remove(bookie); // others have stored it, or the writer has ended
+            // Other bookies have stored the entry, or the writer has ended.
+            suspicions.remove(bookie);
             suspicion.held.forEach(Runnable::run);
         }
     }

@@ -13,8 +13,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Puts a writer's repair hints beside its ledger's record (R45): when a fragment is sealed, and when the handle ends. One write at a
- * time; what changed meanwhile follows. Belongs to the writer's loop.
+ * Writes a writer's repair hints to the metadata store (R45). At most one write is in flight, and later changes are
+ * written after it.
+ *
+ * <p>Thread safety: confined to the writer's loop.
  */
 final class HintRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(HintRecorder.class);
@@ -31,8 +33,10 @@ final class HintRecorder {
     private boolean lastWriteFailed;
 
     /**
-     * @param leaving whether the client is being closed. Copies whose answers it does not wait for are most likely there, and metadata may be closed already: no
-     *     news for people then
+     * Creates the recorder.
+     *
+     * @param clientClosing whether the client is being closed. A failed write is then logged at INFO only, because the
+     *     store may already be closed and the unacknowledged replicas most likely exist.
      */
     HintRecorder(LedgerId ledger, RepairHintStore store, Loop loop, BooleanSupplier leaving) {
         this.ledger = ledger;
@@ -40,10 +44,14 @@ final class HintRecorder {
         this.loop = loop;
         this.leaving = leaving;
         this.written = loop.promise();
-        written.complete(true); // nothing to write so far
+        // There is nothing to write yet.
+        written.complete(true);
     }
 
-    /** Records {@code hints}, all there are by now; completes when they are written, or cannot be. Never fails: a hint is no promise. */
+    /**
+     * Stores {@code hints}, which must be the writer's complete current list. The promise completes when the write has
+     * succeeded or failed. It never fails itself, because hints are best effort.
+     */
     Promise<Boolean> record(List<RepairHint> hints) {
         latest = hints;
         if (lastWriteFailed && !writing) {
@@ -56,7 +64,7 @@ final class HintRecorder {
         return written;
     }
 
-    /** Whether exactly these hints have been stored. */
+    /** Returns whether exactly these hints have been stored. */
     boolean isStored(List<RepairHint> hints) {
         return hints.isEmpty() || (!writing && !lastWriteFailed && hints.equals(recorded));
     }
@@ -74,14 +82,14 @@ final class HintRecorder {
             if (failure != null) {
                 LOG.atLevel(leaving.getAsBoolean() ? Level.INFO : Level.WARN)
                         .log(
-                                "ledger={} {} ranges of entries may lack copies, first {}, and this could not be noted: {}",
+                                "ledger={} {} entry ranges may be under-replicated, the first is {}; storing the repair hints failed: {}",
                                 ledger,
                                 recorded.size(),
                                 recorded.get(0),
                                 failure.getMessage());
             } else {
                 LOG.info(
-                        "ledger={} {} ranges of entries may lack copies, first {}: noted for repair",
+                        "ledger={} {} entry ranges may be under-replicated, the first is {}; stored repair hints",
                         ledger,
                         recorded.size(),
                         recorded.get(0));

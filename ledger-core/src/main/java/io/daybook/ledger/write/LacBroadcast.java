@@ -10,18 +10,18 @@ import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.transport.Buffers;
 import io.netty.buffer.ByteBuf;
 
-/** Tells the bookies of a ledger its last confirmed entry, when no further entry does. Belongs to the writer's loop. */
+/** Sends an explicit LAC to a ledger's bookies, for when no later entry carries it. Confined to the writer's loop. */
 record LacBroadcast(
         LedgerId ledger, AppendProtocol<?> protocol, EntryDigest digest, byte[] masterKey, ClientLoop home) {
 
-    /** Sends {@code entry} to each bookie that has not failed. */
+    /** Sends {@code entry} as the LAC to every bookie of the ensemble that has not failed. */
     void send(long entry) {
         ByteBuf packet = digest.packLac(ledger.value(), entry, Buffers.POOL);
         for (int slot = 0; slot < protocol.ensemble().size(); slot++) {
             if (!protocol.failed(slot)) {
                 var request =
                         new Request.WriteLac(Tag.V2, ledger.value(), entry, masterKey, packet.retainedDuplicate());
-                // if it fails, the next entry or announcement says it again
+                // A failure is ignored, because the next entry or announcement carries the LAC again.
                 Futures.whenDone(
                         home.bookies()
                                 .call(

@@ -7,13 +7,15 @@ import java.util.Arrays;
 import java.util.function.ToLongFunction;
 
 /**
- * Finds bookies that are so far behind the rest of their ensemble that keeping their copies ready costs too much memory.
+ * Detects a bookie that lags so far behind its ensemble that its queued adds use too much memory.
  *
- * <p>What a writer holds of an entry that is not confirmed is bounded by its window. Once it is confirmed without one of its bookies, only the
- * connection to that bookie still holds its bytes, and nothing but this bounds them. A bookie is a laggard when the adds of this ledger that are open at it
- * exceed those open at an ack quorum of its ensemble by more than the budget: if all are slow alike, the window sees to that, and what other ledgers have open
- * there is within their own windows and budgets. Looks once per sixteenth of the budget, so that a laggard may pass it by that much and by one window. Belongs
- * to one state machine.
+ * <p>The writer's window bounds the unconfirmed entries. But an entry that was confirmed without one bookie stays in
+ * that bookie's connection queue, and only this class bounds that memory. A bookie is a laggard if this ledger's bytes
+ * in flight to it exceed those to the fastest ack quorum by more than the budget. If all bookies are equally slow, the
+ * window applies instead, and other ledgers have their own windows and budgets.
+ *
+ * <p>The check runs once per sixteenth of the budget, so a laggard can exceed the budget by that amount plus one
+ * window. Not thread-safe.
  */
 final class LagWatch {
     private static final int LOOKS_PER_BUDGET = 16;
@@ -29,16 +31,18 @@ final class LagWatch {
         this.possible = replication.ackQuorum() < replication.writeQuorum();
     }
 
-    /** Notes that so much was sent; returns whether it is time to look. */
+    /** Counts bytes that were sent, and returns whether the next check is due. */
     boolean due(int bytes) {
         unseenBytes += bytes;
         return possible && unseenBytes >= budgetBytes / LOOKS_PER_BUDGET;
     }
 
     /**
-     * The slot that is furthest behind, −1 if none of those not in {@code failed} is over the budget.
+     * Returns the healthy slot that lags furthest behind, or -1 if none exceeds the budget.
      *
-     * @param openBytes of all ledgers; {@code ownBytes}, which takes long to find out, is needed only if these differ by more than the budget
+     * @param failed a bit mask of the slots to ignore
+     * @param totalBytes the bytes in flight to a bookie for all ledgers
+     * @param ownBytes the bytes in flight for this ledger; expensive, so only used if the totals exceed the budget
      */
     int laggard(Ensemble ensemble, long failed, ToLongFunction<BookieId> openBytes, ToLongFunction<BookieId> ownBytes) {
         unseenBytes = 0;

@@ -135,7 +135,9 @@ final class MemberWatch {
                 : List.copyOf(protocol.ensemble().members());
     }
 
-    /** The protocol keeps looking for a replacement of a failed member by itself. */
+    /**
+     * Returns whether the protocol has marked the member as failed, in which case it already looks for a replacement.
+     */
     private boolean hasFailed(BookieId member) {
         return protocol.failed(protocol.ensemble().members().indexOf(member));
     }

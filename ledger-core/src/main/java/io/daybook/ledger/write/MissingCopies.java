@@ -12,13 +12,16 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Confirmed entries that a bookie of their write set never acknowledged (R45): what a replicator should look at first.
+ * Tracks confirmed entries that a bookie of their write set has not acknowledged, so that they can be re-replicated
+ * first (R45).
  *
- * <p>A copy is missing for certain, which is a {@link RepairHint}, or perhaps: as long as an add is open at a bookie that has left its slot. Such a copy
- * belongs to a fragment that is sealed, where the bookie is still listed. Each open add ends as a copy or as a hint, at the latest with its time-out.
+ * <p>A replica that is definitely missing is recorded as a {@link RepairHint}. A replica is undecided while its add is
+ * still in flight to a bookie that has been replaced; the entry's fragment still lists that bookie. Such an add either
+ * succeeds or becomes a hint, at the latest when it times out.
  *
- * <p>Hints are bounded in number: when full, a new range widens the newest one of its slot, or replaces the oldest of all. An open add takes a bit; its
- * bytes are in the connection, within the bookie's budget. Belongs to one state machine.
+ * <p>The number of hints is bounded. At the limit, a new range widens the latest hint of its slot, or else evicts the
+ * oldest hint. An add in flight costs one bit here; its bytes are held by the connection, within the bookie's budget.
+ * Not thread-safe.
  */
 final class MissingCopies implements AppendWindow.Laggards {
     private static final int HINTS_MAX = 256;
@@ -26,10 +29,16 @@ final class MissingCopies implements AppendWindow.Laggards {
     private final Ensemble ensemble;
     private final Supplier<LedgerMetadata> record;
     private final ArrayDeque<RepairHint> hints = new ArrayDeque<>();
-    private final ArrayDeque<OpenAdds> open = new ArrayDeque<>(); // one per replaced bookie at most
-    private boolean deleted; // the ledger is gone
+    // At most one element per replaced bookie.
+    private final ArrayDeque<OpenAdds> open = new ArrayDeque<>();
+    // Whether the ledger was deleted.
+    private boolean deleted;
 
-    /** @param record the ledger's record as last committed */
+    /**
+     * Creates the tracker.
+     *
+     * @param metadata supplies the ledger's last committed metadata
+     */
     MissingCopies(Ensemble ensemble, Supplier<LedgerMetadata> record) {
         this.ensemble = ensemble;
         this.record = record;
@@ -55,7 +64,7 @@ final class MissingCopies implements AppendWindow.Laggards {
         }
     }
 
-    /** Waits for the end of an add of {@code tenure}. Entries come ascending. */
+    /** Starts tracking an add that is in flight. Entries must be passed in ascending order. */
     private void expect(Fragment fragment, int slot, int tenure, long entry) {
         OpenAdds adds = null;
         for (OpenAdds each : open) {
@@ -71,7 +80,7 @@ final class MissingCopies implements AppendWindow.Laggards {
         adds.entries.set(Math.toIntExact(entry - adds.base));
     }
 
-    /** An add that the window counts no more has ended: {@code stored} or not. */
+    /** Records the result of an add that the window no longer tracks. */
     void ended(int slot, int tenure, long entry, boolean stored) {
         for (Iterator<OpenAdds> all = open.iterator(); all.hasNext(); ) {
             OpenAdds adds = all.next();
@@ -88,12 +97,12 @@ final class MissingCopies implements AppendWindow.Laggards {
         }
     }
 
-    /** Whether no open add may still become a copy. */
+    /** Returns whether no tracked add is in flight. */
     boolean settled() {
         return open.isEmpty();
     }
 
-    /** Waits no longer for open adds: they count as missing. */
+    /** Stops waiting for the adds in flight, and records their replicas as missing. */
     void giveUp() {
         for (OpenAdds adds : open) {
             adds.entries.stream().forEach(place -> note(adds.fragment, adds.slot, adds.bookie, adds.base + place));
@@ -101,7 +110,7 @@ final class MissingCopies implements AppendWindow.Laggards {
         open.clear();
     }
 
-    /** The ledger is gone, and with it everything that was to be repaired. */
+    /** Discards all state, because the ledger was deleted and needs no repair. */
     void forget() {
         deleted = true;
         open.clear();
@@ -112,7 +121,7 @@ final class MissingCopies implements AppendWindow.Laggards {
         return List.copyOf(hints);
     }
 
-    /** Notes one missing copy; ids of a slot come ascending. */
+    /** Records one missing replica. The entries of a slot must be passed in ascending order. */
     private void note(long fragment, int slot, BookieId bookie, long entry) {
         RepairHint newest = null;
         for (RepairHint hint : hints) {
@@ -123,7 +132,8 @@ final class MissingCopies implements AppendWindow.Laggards {
             }
         }
         boolean full = hints.size() == HINTS_MAX;
-        int gapMax = ensemble.size(); // between two entries of one range, since a slot holds only some entries
+        // A slot stores only some entries of a striped ledger, so a range may have gaps of this size.
+        int gapMax = ensemble.size();
         if (newest != null && (full || entry <= newest.lastEntry() + gapMax)) {
             hints.remove(newest);
             hints.addLast(new RepairHint(
@@ -136,6 +146,9 @@ final class MissingCopies implements AppendWindow.Laggards {
         hints.addLast(new RepairHint(fragment, slot, bookie, entry, entry));
     }
 
-    /** Adds of one tenure and fragment that are open; a bit for each entry, counted from {@code base}. */
+    /**
+     * The adds in flight for one tenure and fragment. Bit {@code i} of {@code entries} stands for entry
+     * {@code base + i}.
+     */
     private record OpenAdds(long fragment, int slot, int tenure, BookieId bookie, long base, BitSet entries) {}
 }

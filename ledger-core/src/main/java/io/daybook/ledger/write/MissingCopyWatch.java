@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  * <p>Thread safety: belongs to the writer's loop.
  */
 final class MissingCopyWatch {
-    /** Also limits how fast a bookie that fails repeatedly adds fragments. */
+    /** The time between checks. It also limits how fast a bookie that fails repeatedly adds fragments. */
     private static final Duration INTERVAL = Duration.ofSeconds(30);
 
     private final Loop loop;

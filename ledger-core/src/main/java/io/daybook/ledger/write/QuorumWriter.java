@@ -40,15 +40,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The writer that applications hold: drives an {@link AppendProtocol}, which decides, over bookies, metadata and timers.
+ * The implementation of {@link LedgerWriter}. It drives an {@link AppendProtocol}, and turns the protocol's effects
+ * into bookie requests, metadata writes and timers.
  *
- * <p>An append goes through {@link #append}, {@link #push} (packed, and given its id by the protocol), {@link #send} (into the batch of each bookie),
- * and comes back by {@link #onAdds} and {@link #acknowledged}.
+ * <p>An append passes through {@link #append}, {@link #push} (which encodes it with the next entry id) and
+ * {@link #send} (which adds it to a bookie's batch). Responses return through {@link #onAdds} and
+ * {@link #acknowledged}.
  *
- * <p><b>Threads.</b> All state belongs to {@link #loop()}; appends from other threads go through one {@link HandOver}, which wakes the
- * loop once for many. Promises complete on the loop.
+ * <p><b>Threads.</b> The state is confined to {@link #loop()}, where promises also complete. Appends from other threads
+ * are queued in a {@link HandOver}, which wakes the loop once for many appends.
  *
- * <p><b>Buffers.</b> A payload is packed once; each bookie of the write set gets a view of the same bytes (R40).
+ * <p><b>Buffers.</b> A payload is encoded once, and each bookie of the write set gets a view of the same bytes (R40).
  */
 public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffects<Promise<Long>>, ClientLoop.Handle {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumWriter.class);
@@ -59,30 +61,41 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     final byte[] masterKey;
     final Duration addTimeout;
     final EntryDigest digest;
-    final WriterProgress progress; // any thread
-    final AppendProtocol<Promise<Long>> protocol; // loop only
-    final HangUps hangUps; // loop only
+    // Thread-safe.
+    final WriterProgress progress;
+    // Confined to the loop.
+    final AppendProtocol<Promise<Long>> protocol;
+    // Confined to the loop.
+    final HangUps hangUps;
 
-    private final HandOver<Handed> handOver; // any thread to the loop
-    private final AddBatcher batcher; // this and below: loop only
-    private final AddBatcher.@Nullable ToBookie[] batches; // by slot; the bookie there may have changed
+    // Carries appends from other threads to the loop.
+    private final HandOver<Handed> handOver;
+    // The fields from here on are confined to the loop, unless they are volatile or set before publication.
+    private final AddBatcher batcher;
+    // The batch that was last used for each slot. The slot's bookie may have changed since.
+    private final AddBatcher.@Nullable ToBookie[] batches;
     private final LacBroadcast toBookies;
     private final LacAnnouncer announcer;
     private final HintRecorder hints;
     private final MissingCopyWatch missingCopies;
-    private final RecordChanges record;
+    private final RecordChanges metadataUpdater;
     private final MemberWatch members;
     private final DecisionTrace trace;
     private final Promise<LedgerMetadata> closed;
     private final Promise<@Nullable LedgerException> ended;
     private final Promise<Void> rollAdvised;
 
-    private @Nullable BackPressure backPressure; // ordered mode only
-    private boolean stopOnRefusal; // set before the writer is published
-    private volatile @Nullable LedgerException stoppedBy; // the first refusal, with stopOnRefusal
+    // Null unless the writer is in ordered mode. Set before the writer is published.
+    private @Nullable BackPressure backPressure;
+    // Set before the writer is published.
+    private boolean stopOnRefusal;
+    // The first refusal, if stopOnRefusal is set.
+    private volatile @Nullable LedgerException stoppedBy;
     private volatile LedgerMetadata metadata;
-    private volatile boolean full; // until there is room for a while again
-    private volatile int refusedBytes; // of the append that was refused last
+    // Set when the window fills up, and cleared when an eighth of it is free again.
+    private volatile boolean full;
+    // The payload size of the last append that was refused.
+    private volatile int refusedBytes;
     private volatile @Nullable Runnable onWritable;
 
     QuorumWriter(NewLedger made, ClientLoop home) {
@@ -114,7 +127,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         this.announcer = new LacAnnouncer(loop, home.lacPace(), toBookies::send);
         this.hints = new HintRecorder(ledger, home.metadata().hints(), loop, home::closed);
         this.missingCopies = new MissingCopyWatch(loop, protocol, hints, this::event);
-        this.record = new RecordChanges(ledger, protocol, home, this::event);
+        this.metadataUpdater = new RecordChanges(ledger, protocol, home, this::event);
         this.members = new MemberWatch(loop, protocol, home::membership, new MemberEvents());
         this.closed = ClientPromise.of(loop);
         this.ended = ClientPromise.of(loop);
@@ -125,7 +138,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         isolated.onFailure(this::onBroken);
     }
 
-    /** The one writer of a ledger that was just made. On the home loop. */
+    /** Opens the writer of a newly created ledger. Must be called on the loop of {@code clientLoop}. */
     public static LedgerWriter open(NewLedger made, LedgerOptions options, ClientLoop home) {
         QuorumWriter writer =
                 options.deferredSync() ? new DeferredSyncWriter(made, home) : new QuorumWriter(made, home);
@@ -165,7 +178,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             return CompletableFuture.failedFuture(refusal);
         }
         if (loop.inLoop()) {
-            takeHanded(); // what others handed over before comes first
+            // Appends that other threads queued earlier must get the lower ids.
+            takeHanded();
             if (!progress.admits(bytes)) {
                 payload.release();
                 return CompletableFuture.failedFuture(windowFull(bytes));
@@ -189,12 +203,15 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         return promise;
     }
 
-    /** Why a payload can never be appended; null if it can. Any thread. */
+    /**
+     * Returns why a payload cannot be appended regardless of the window, or null if it can. May be called from any
+     * thread.
+     */
     @Nullable
     LedgerException refusal(ByteBuf payload, int bytes) {
         if (payload.refCnt() == 0) {
             throw new IllegalArgumentException(
-                    "the payload for ledger %s was released before it was appended; an append takes it over"
+                    "the payload for ledger %s was already released; append takes ownership of the buffer, so do not release it"
                             .formatted(ledger));
         }
         LedgerException stopped = stopped();
@@ -276,7 +293,10 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         return refused;
     }
 
-    /** Notes that an append of {@code bytes} was refused since the window is full: {@link #writable} is false until there is room for it. Any thread. */
+    /**
+     * Returns the failure for an append of {@code bytes} that found the window full. {@link #writable} stays false
+     * until an append of that size fits. May be called from any thread.
+     */
     LedgerException windowFull(int bytes) {
         refusedBytes = bytes;
         full = true;
@@ -284,7 +304,8 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
                 "the window of ledger %s is full (%s); append again when it is writable".formatted(ledger, progress));
         wake(() -> {
             home.metrics().unappended.count(refused);
-            afterEvent(); // what was in flight may be gone already: then nobody else would tell that there is room
+            // The window may have drained already, in which case no other event would call the onWritable listener.
+            afterEvent();
         });
         return noteRefusal(refused);
     }
@@ -311,7 +332,10 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         }
     }
 
-    /** Gives the next id to an entry and sends it, whether the window has room or not; {@link #afterEvent} must follow. Takes {@code payload} over. */
+    /**
+     * Assigns the next id to an entry and sends it, without checking the window. Takes ownership of {@code payload}.
+     * The caller must call {@link #afterEvent} afterwards.
+     */
     void push(ByteBuf payload, int bytes, Promise<Long> promise) {
         if (!protocol.accepts()) {
             payload.release();
@@ -324,7 +348,8 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
             protocol.append(body, bytes, promise);
         } catch (RuntimeException broken) {
             onBroken(broken);
-            promise.completeExceptionally(takesNoMore()); // unless it was pending, and has failed with the others
+            // This has no effect if the entry was already pending and has failed with the others.
+            promise.completeExceptionally(takesNoMore());
         }
     }
 
@@ -336,7 +361,10 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
                         Outcome.NOT_APPLIED, "ledger %s is closed for appends; create a new one".formatted(ledger));
     }
 
-    /** The stored form of an entry. Takes {@code payload} over, also when it throws; the result is the caller's. */
+    /**
+     * Encodes an entry with its header and digest. Takes ownership of {@code payload}, even on failure; the caller owns
+     * the result.
+     */
     ByteBuf pack(long entry, long lastAddConfirmed, long length, ByteBuf payload) {
         long following = progress.handedBytes() + progress.handed() * (EntryGroup.LENGTH_SIZE + digest.overhead());
         return batcher.pack(digest, ledger.value(), entry, lastAddConfirmed, length, payload, following);
@@ -362,9 +390,9 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
             int to,
             Status status,
             @Nullable UnreachableException failure) {
-        // as an if: the check would make an array per answer
+        // Check.state is not used here, because its varargs would allocate an array per response.
         if (!loop.inLoop()) {
-            onBroken(new BrokenInvariantException("an answer came on another loop than the writer's"));
+            onBroken(new BrokenInvariantException("a response arrived on a loop other than the writer's"));
         } else if (failure == null && !hangUps.waiting()) {
             if (status == Status.OK && entries[from] > protocol.lastAddConfirmed()) {
                 progress.answered(entries[from], home);
@@ -376,7 +404,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
             }
             afterEvent();
         } else {
-            // large ones travel alone
+            // A large entry is always sent alone, so a result for several entries is never about an oversized one.
             long entry = to - from == 1 ? entries[from] : -1;
             String unanswered = failure == null ? null : failure.getMessage();
             Runnable tell = () -> protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, unanswered);
@@ -386,9 +414,12 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public void acknowledged(Promise<Long> waiter, long entry) {
-        progress.confirmed(entry); // before anybody hears of it
-        if (progress.shared() || !progress.roomy()) { // else the end of the event is soon enough
-            progress.inFlight(protocol.pendingEntries(), protocol.pendingBytes()); // who hears of it may append at once
+        // Publish the LAC before the callbacks run.
+        progress.confirmed(entry);
+        if (progress.shared() || !progress.roomy()) {
+            // A callback may append immediately, so it must see the freed space. With ample space and no other
+            // appending thread, the update at the end of the event suffices.
+            progress.inFlight(protocol.pendingEntries(), protocol.pendingBytes());
         }
         progress.acknowledged(waiter, entry, home);
         waiter.complete(entry);
@@ -403,7 +434,8 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     @Override
     public void onUnsent(RuntimeException broken) {
         onBroken(broken);
-        protocol.giveUpCopies(); // of adds that never left no answer will come
+        // Adds that were never sent will get no response.
+        protocol.giveUpCopies();
         afterEvent();
     }
 
@@ -459,7 +491,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         return answer;
     }
 
-    /** One event for the protocol; a rule that it finds broken ends this writer. */
+    /** Runs one event of the protocol. An exception, such as a violated invariant, ends this writer. */
     final void event(Runnable step) {
         try {
             step.run();
@@ -470,11 +502,14 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     }
 
     void onBroken(RuntimeException broken) {
-        LOG.error("ledger={} the writer stops, since a rule was found broken: {}", ledger, broken.getMessage(), broken);
+        LOG.error("ledger={} the writer stops because of an internal error: {}", ledger, broken.getMessage(), broken);
         protocol.onBroken(broken);
     }
 
-    /** The end of each event: tells other threads, readers and who waits for room how far the writer is. */
+    /**
+     * Finishes an event: publishes the writer's progress to other threads, schedules a LAC announcement for readers,
+     * and notifies callers that wait for space in the window.
+     */
     void afterEvent() {
         progress.inFlight(protocol.pendingEntries(), protocol.pendingBytes());
         publishIds();
@@ -496,26 +531,28 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         progress.pushed(protocol.nextEntry() - 1, protocol.length());
     }
 
-    /** Whether nothing is queued or in flight. */
+    /** Returns whether no append is queued or in flight. */
     boolean idle() {
         return protocol.idle() && handOver.isEmpty();
     }
 
-    /** A listener that fails must not take along what comes after: answers for other writers, above all. */
+    /**
+     * Calls the onWritable listener. Its failure is only logged, so that it cannot disrupt other writers on this loop.
+     */
     private void tellWritable() {
         Runnable listener = onWritable;
         if (listener != null) {
             try {
                 listener.run();
             } catch (RuntimeException | Error failed) {
-                LOG.error("ledger={} the listener that waited for room failed", ledger, failed);
+                LOG.error("ledger={} the onWritable listener failed", ledger, failed);
             }
         }
     }
 
-    // ---- bookies that fail, and the ledger's record
+    // ---- bookie failures and metadata
 
-    /** The set of registered bookies changed. */
+    /** Handles a change of the registered bookies. */
     @Override
     public void onMembership() {
         members.check();
@@ -562,23 +599,24 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public void retryChange(long pauseNanos) {
-        record.retryChange(pauseNanos);
+        metadataUpdater.retryChange(pauseNanos);
     }
 
     @Override
     public void compareAndSet(LedgerMetadata next, int version) {
-        record.compareAndSet(next, version);
+        metadataUpdater.compareAndSet(next, version);
     }
 
     @Override
     public void changed(LedgerMetadata next) {
         metadata = next;
-        hints.record(protocol.repairHints()); // of the fragment that is sealed now
+        // Store the hints of the fragment that has just ended.
+        hints.record(protocol.repairHints());
         missingCopies.start();
         Fragment last = next.lastFragment();
-        LOG.info("ledger={} goes on from entry {} on {}", ledger, last.firstEntry(), last.bookies());
+        LOG.info("ledger={} continues from entry {} on {}", ledger, last.firstEntry(), last.bookies());
         if (idle() && protocol.lastAddConfirmed() >= 0) {
-            // Readers ask the bookies of the last fragment, and no entry is about to tell the new ones.
+            // Readers ask the last fragment's bookies for the LAC, and no entry is about to carry it to the new ones.
             toBookies.send(protocol.lastAddConfirmed());
         }
         resetIncarnations();
@@ -595,7 +633,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         return rollAdvised.copy();
     }
 
-    // ---- the end
+    // ---- closing
 
     @Override
     public CompletableFuture<LedgerMetadata> close() {
@@ -610,17 +648,19 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     private CompletableFuture<LedgerMetadata> close(boolean atOnce) {
         boolean asked = wake(() -> {
             takeHanded();
-            event(() -> seal(atOnce)); // of a writer that has ended, closed says so already
+            // If the writer has already ended, this does nothing and the closed promise holds the result.
+            event(() -> seal(atOnce));
         });
         if (!asked) {
             return CompletableFuture.failedFuture(loopGone(Outcome.NOT_APPLIED));
         }
-        Promise<LedgerMetadata> answer = ClientPromise.of(loop); // who cancels it does so for himself
+        // Each caller gets its own promise, so that cancelling it affects no other caller.
+        Promise<LedgerMetadata> answer = ClientPromise.of(loop);
         answer.follow(closed);
         return answer;
     }
 
-    /** Seals the ledger, {@code atOnce} or when nothing is in flight any more. */
+    /** Closes the ledger, either immediately or once no entry is in flight. */
     void seal(boolean atOnce) {
         if (atOnce) {
             protocol.closeNow();
@@ -632,7 +672,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     @Override
     public void abandon() {
         wake(() -> abandon(
-                "the writer of ledger %s was abandoned; open it with recovery to learn its end".formatted(ledger)));
+                "the writer of ledger %s was abandoned; recover the ledger to find its last entry".formatted(ledger)));
     }
 
     private void abandon(String why) {
@@ -642,14 +682,14 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public void onClientClosed() {
-        abandon("the client was closed; open ledger %s with recovery to learn its end".formatted(ledger));
+        abandon("the client was closed; recover ledger %s to find its last entry".formatted(ledger));
     }
 
     @Override
     public void closed(LedgerMetadata record) {
         metadata = record;
         announcer.stop();
-        // the ledger is closed, whether missing copies are noted in time or not
+        // The ledger is closed, so the close succeeds even if the repair hints cannot be stored in time.
         Loop.Timer patience = loop.schedule(addTimeout.toNanos(), () -> onClosed(record));
         Futures.whenDone(hints.record(protocol.repairHints()), loop, (noted, never) -> {
             patience.cancel();
@@ -660,7 +700,8 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     private void onClosed(LedgerMetadata record) {
         closed.complete(record);
         ended.complete(null);
-        if (trace.decisions().size() > 1) { // more than the close itself
+        if (trace.decisions().size() > 1) {
+            // The trace is worth storing only if it has more than the close itself.
             home.traces().keep(trace, "writer");
         }
     }
@@ -679,26 +720,31 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public CompletableFuture<@Nullable LedgerException> ended() {
-        return ended.copy(); // who cancels it does so for himself
+        // Return a copy, so that cancelling it affects no other caller.
+        return ended.copy();
     }
 
-    /** Adds of confirmed entries may be open when the writer has ended: it leaves when each is a copy or noted as missing. */
+    /**
+     * Stores the final repair hints and unregisters from the client. Called when the writer has ended and each add of a
+     * confirmed entry has either succeeded or been recorded as missing.
+     */
     private void leave() {
         Futures.whenDone(hints.record(protocol.repairHints()), loop, (noted, never) -> home.left(this));
     }
 
     LedgerException loopGone(Outcome outcome) {
         return new LedgerException.HandleClosed(
-                outcome, "ledger %s: the client was closed, its loop %s has ended".formatted(ledger, loop.name()));
+                outcome, "ledger %s: the client was closed, and its loop %s has stopped".formatted(ledger, loop.name()));
     }
 
-    /** Runs {@code task} on the loop, later; false if the loop has ended. */
+    /** Submits {@code task} to the loop. Returns false if the loop has stopped. */
     final boolean wake(Runnable task) {
         try {
             loop.execute(task);
             return true;
         } catch (RejectedExecutionException loopClosed) {
-            return false; // said by the caller
+            // The caller reports the failure.
+            return false;
         }
     }
 
@@ -727,6 +773,6 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         }
     }
 
-    /** An append on its way to the loop; owns {@code payload}. */
+    /** An append that is queued for the loop. It owns {@code payload}. */
     private record Handed(ByteBuf payload, int bytes, Promise<Long> promise) {}
 }

@@ -12,8 +12,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to a ledger's record what its {@link AppendProtocol} asks for, and tells it the outcome. While the metadata store is away no change of bookies is
- * begun, since nothing is confirmed until a change is written (R43). Belongs to the writer's loop.
+ * Performs the metadata writes that an {@link AppendProtocol} requests, and reports their results to it. While the
+ * metadata store is unreachable, it delays retries of an ensemble change, because no entry can be confirmed while a
+ * change is being written (R43).
+ *
+ * <p>Thread safety: confined to the writer's loop.
  */
 final class RecordChanges {
     private final LedgerId ledger;
@@ -22,9 +25,14 @@ final class RecordChanges {
     private final Loop loop;
     private final Consumer<Runnable> event;
 
-    private boolean away; // the metadata store, when it was asked last
+    // Whether the last request found the metadata store unreachable.
+    private boolean away;
 
-    /** @param event runs a step of the protocol */
+    /**
+     * Creates the updater.
+     *
+     * @param event runs a step as an event of the writer
+     */
     RecordChanges(LedgerId ledger, AppendProtocol<?> protocol, ClientLoop home, Consumer<Runnable> event) {
         this.ledger = ledger;
         this.protocol = protocol;
@@ -49,7 +57,7 @@ final class RecordChanges {
                 } else if (outcome instanceof CasOutcome.Gone) {
                     protocol.onDeleted();
                 } else {
-                    String why = failure == null ? "no answer" : String.valueOf(failure.getMessage());
+                    String why = failure == null ? "no response" : String.valueOf(failure.getMessage());
                     if (away) {
                         protocol.onMetadataAway(why, failure);
                     } else {
@@ -60,7 +68,7 @@ final class RecordChanges {
         });
     }
 
-    /** Has the protocol look again at its failed bookies after a pause. */
+    /** Retries the ensemble change after a backoff. If the store was unreachable, first polls it until it responds. */
     void retryChange(long pauseNanos) {
         loop.schedule(pauseNanos, () -> {
             event.accept(protocol::onBookiesBack);
@@ -75,7 +83,7 @@ final class RecordChanges {
         });
     }
 
-    /** Whether nothing was written because no server answered. */
+    /** Returns whether the request failed because the store is unreachable, which means that nothing was written. */
     private static boolean isAway(@Nullable Throwable failure) {
         return failure != null && failure.getCause() instanceof MetaException cause && cause.kind() == Kind.UNAVAILABLE;
     }

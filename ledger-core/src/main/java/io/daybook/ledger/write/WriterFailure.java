@@ -10,8 +10,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a writer ended, before it is known of which append it is told: each append gets the same sentence with its own outcome (R58).
- * The exceptions are made once per outcome, since thousands of appends may share them.
+ * The reason why a writer ended. Each failed append gets an exception with the same message but its own outcome (R58).
+ * One exception is created per outcome and shared, because thousands of appends may fail together.
  */
 public final class WriterFailure {
     private final Function<Outcome, LedgerException> factory;
@@ -26,18 +26,18 @@ this.unknown = why.apply(Outcome.UNKNOWN);
         this.notApplied = why.apply(Outcome.NOT_APPLIED);
     }
 
-    /** Somebody else's recovery was met in the record (R9). */
+    /** The ledger's metadata shows that another client is recovering it (R9). */
     static WriterFailure recovered(LedgerId ledger) {
         return new WriterFailure(outcome -> new LedgerException.Fenced(
                 outcome,
-                "ledger %s is being recovered by a newer owner; open it with recovery to learn its end"
+                "ledger %s is being recovered by a newer owner; recover the ledger to find its last entry"
                         .formatted(ledger)));
     }
 
     static WriterFailure sealedByOther(LedgerId ledger, long lastEntry, long ours) {
         return new WriterFailure(outcome -> new LedgerException.SealedByOther(
                 outcome,
-                "ledger %s was sealed at entry %s by a newer owner, this writer stood at %s"
+                "ledger %s was closed at entry %s by a newer owner; this writer had confirmed up to entry %s"
                         .formatted(ledger, lastEntry, ours)));
     }
 
@@ -46,22 +46,22 @@ this.unknown = why.apply(Outcome.UNKNOWN);
                 outcome, "ledger %s was deleted while it was being written".formatted(ledger)));
     }
 
-    /** Another last fragment than ours or the one we tried to write (R46b). */
+    /** The stored last fragment is neither the committed one nor the one that this writer tried to write (R46b). */
     static WriterFailure foreignFragment(LedgerId ledger, Fragment found) {
         return new WriterFailure(outcome -> new LedgerException.ProtocolBroken(
                 outcome,
-                "ledger %s: somebody else changed its last fragment to %s; open it with recovery"
+                "ledger %s: another client changed its last fragment to %s; recover the ledger"
                         .formatted(ledger, found),
                 null));
     }
 
-    /** The metadata store will not write any more. */
+    /** A metadata write failed permanently. */
     static WriterFailure metadataRefused(LedgerId ledger, String why, @Nullable Throwable cause) {
         return new WriterFailure(outcome -> new LedgerException.MetadataFailed(
-                outcome, "ledger %s: %s; open it with recovery".formatted(ledger, why), cause));
+                outcome, "ledger %s: %s; recover the ledger".formatted(ledger, why), cause));
     }
 
-    /** A bookie gave an answer that ends every writer. */
+    /** A bookie responded with a {@linkplain #isFatal fatal status}. */
     static WriterFailure refused(LedgerId ledger, Status status, BookieId bookie, long entry) {
         return new WriterFailure(outcome -> ofStatus(status, outcome, ledger, bookie, entry));
     }
@@ -72,23 +72,23 @@ this.unknown = why.apply(Outcome.UNKNOWN);
             case FENCED ->
                 new LedgerException.Fenced(
                         outcome,
-                        "append to ledger %s refused: %s says at entry %s that a newer owner has fenced it; open it with recovery to learn its end"
+                        "append to ledger %s refused: %s reported at entry %s that a newer owner has fenced the ledger; recover the ledger to find its last entry"
                                 .formatted(ledger, bookie, entry));
             case UNAUTHORIZED ->
                 new LedgerException.Unauthorized(
                         outcome,
-                        "%s refuses access to ledger %s: give the password it was created with"
+                        "%s denied access to ledger %s: use the password it was created with"
                                 .formatted(bookie, ledger));
             default ->
                 new LedgerException.ProtocolBroken(
                         outcome,
-                        "append of entry %s to ledger %s refused: %s answered %s; open the ledger with recovery and report this"
+                        "append of entry %s to ledger %s refused: %s responded with %s; recover the ledger and report this as a bug"
                                 .formatted(entry, ledger, bookie, status),
                         null);
         };
     }
 
-    /** Whether a status ends the writer, whoever says it. */
+    /** Returns whether a status from any single bookie ends the writer. */
     static boolean isFatal(Status status) {
         return status == Status.FENCED
                 || status == Status.UNAUTHORIZED
@@ -96,36 +96,39 @@ this.unknown = why.apply(Outcome.UNKNOWN);
                 || status == Status.BAD_VERSION;
     }
 
-    /** Bookies that announce no limit closed their connections when it came. */
+    /** Bookies that advertise no frame size limit closed their connections when they received the entry. */
     static WriterFailure tooLarge(LedgerId ledger, long entry, int bytes, String bookies) {
         return new WriterFailure(outcome -> new LedgerException.TooLarge(
                 outcome,
-                "entry %s of ledger %s has %s bytes, and the bookies %s closed the connection that brought it: it is larger than they take (nettyMaxFrameSizeBytes of stock bookies); split it, and go on in a new ledger"
+                "entry %s of ledger %s has %s bytes, and the bookies %s closed the connection when they received it: it exceeds their frame size limit (nettyMaxFrameSizeBytes in Apache BookKeeper); split the entry and continue in a new ledger"
                         .formatted(entry, ledger, bytes, bookies)));
     }
 
     static WriterFailure tooFew(LedgerId ledger, long lastAddConfirmed, String failed, String replacements) {
         return new WriterFailure(outcome -> new LedgerException.NotEnoughBookies(
                 outcome,
-                "ledger %s cannot go on after entry %s: %s failed, and of replacements %s; open it with recovery when more bookies are up"
+                "ledger %s cannot continue after entry %s: %s failed, and as for replacements, %s; recover the ledger when more bookies are up"
                         .formatted(ledger, lastAddConfirmed, failed, replacements),
                 null));
     }
 
-    /** The writer sealed its ledger itself (R46d). */
+    /** The writer closed the ledger itself after too many ensemble changes (R46d). */
     static WriterFailure tooManyChanges(LedgerId ledger, long lastAddConfirmed, int changes) {
         return new WriterFailure(outcome -> new LedgerException.NotEnoughBookies(
                 outcome,
-                "ledger %s was sealed at entry %s after %s changes of bookies, the most allowed; go on in a new ledger"
+                "ledger %s was closed at entry %s after %s ensemble changes, which is the maximum; continue in a new ledger"
                         .formatted(ledger, lastAddConfirmed, changes),
                 null));
     }
 
-    /** As {@link #tooManyChanges}, but there are entries that were accepted and not forced: not to be cut off (R110). */
+    /**
+     * The writer made too many ensemble changes, but cannot close the ledger without dropping accepted entries that
+     * were not forced (R110).
+     */
     static WriterFailure tooManyChangesToSeal(LedgerId ledger, long lastAddConfirmed, int changes) {
         return new WriterFailure(outcome -> new LedgerException.NotEnoughBookies(
                 outcome,
-                "ledger %s stopped after %s changes of bookies, the most allowed, with entries after %s accepted and not forced; open it with recovery"
+                "ledger %s stopped after %s ensemble changes, which is the maximum; the entries after %s were accepted but not forced; recover the ledger"
                         .formatted(ledger, changes, lastAddConfirmed),
                 null));
     }
@@ -133,7 +136,7 @@ this.unknown = why.apply(Outcome.UNKNOWN);
     static WriterFailure closedAtOnce(LedgerId ledger, long lastEntry) {
         return new WriterFailure(outcome -> new LedgerException.HandleClosed(
                 outcome,
-                "ledger %s was closed at entry %s, without waiting for what was in flight"
+                "ledger %s was closed at entry %s without waiting for the appends in flight"
                         .formatted(ledger, lastEntry)));
     }
 
@@ -141,11 +144,11 @@ this.unknown = why.apply(Outcome.UNKNOWN);
         return new WriterFailure(outcome -> new LedgerException.HandleClosed(outcome, why));
     }
 
-    /** An invariant does not hold (R96). */
+    /** An invariant was violated (R96). */
     static WriterFailure broken(LedgerId ledger, RuntimeException broken) {
         return new WriterFailure(outcome -> new LedgerException.ProtocolBroken(
                 outcome,
-                "ledger %s: a rule was found broken, %s; open it with recovery and report this"
+                "ledger %s: internal error: %s; recover the ledger and report this as a bug"
                         .formatted(ledger, broken.getMessage()),
                 broken));
     }

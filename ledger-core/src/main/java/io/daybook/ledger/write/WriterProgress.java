@@ -6,33 +6,40 @@ import io.daybook.ledger.session.ClientPromise;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 
 /**
- * How far a writer is and how full its window is, for any thread to read (R44); its loop keeps it up to date.
+ * A writer's progress and window usage (R44). The writer's loop updates the values, and any thread can read them.
  *
- * <p>The window holds what other threads handed over and the loop has not taken yet, and what is in flight. One count holds both, so that an entry on its
- * way from the one to the other is never counted twice: a window that has room for it refuses nobody.
+ * <p>The window includes both the entries that other threads have queued for the loop and the entries in flight. A
+ * single counter covers both, so an entry that moves from one group to the other is never counted twice, which could
+ * cause a spurious refusal.
  *
- * <p>All are fields of one object: with a thousand writers on a loop, each further object costs a cache miss.
+ * <p>The counters are plain fields instead of atomic objects, because with a thousand writers on a loop, each
+ * additional object costs a cache miss.
  */
 final class WriterProgress {
     private static final AtomicLongFieldUpdater<WriterProgress> ENTRIES = updater("entries");
     private static final AtomicLongFieldUpdater<WriterProgress> BYTES = updater("bytes");
-    private static final AtomicLongFieldUpdater<WriterProgress> ENTRIES_HANDED = updater("entriesHanded");
-    private static final AtomicLongFieldUpdater<WriterProgress> BYTES_HANDED = updater("bytesHanded");
+    private static final AtomicLongFieldUpdater<WriterProgress> ENTRIES_HANDED = updater("entriesQueued");
+    private static final AtomicLongFieldUpdater<WriterProgress> BYTES_HANDED = updater("bytesQueued");
     private static final AtomicLongFieldUpdater<WriterProgress> CONFIRMED = updater("confirmed");
     private static final AtomicLongFieldUpdater<WriterProgress> PUSHED = updater("pushed");
     private static final AtomicLongFieldUpdater<WriterProgress> LENGTH = updater("length");
 
     private final long entriesMax;
     private final long bytesMax;
-    private volatile long entries; // handed over or in flight
+    // The entries and bytes in the window, whether queued or in flight.
+    private volatile long entries;
     private volatile long bytes;
-    private volatile long entriesHanded; // the part that the loop has not taken yet
+    // The part that is queued for the loop.
+    private volatile long entriesHanded;
     private volatile long bytesHanded;
-    private volatile boolean shared; // set once
-    private long entriesInFlight; // the other part; the loop only
+    // Set, permanently, when the first append reserves space.
+    private volatile boolean shared;
+    // The part that is in flight. Confined to the loop.
+    private long entriesInFlight;
     private long bytesInFlight;
 
-    private long timedEntry = -1; // whose quorum is being timed; the loop only
+    // The entry whose quorum latency is being measured, or -1. Confined to the loop.
+    private long timedEntry = -1;
     private long timedSinceNanos;
 
     private volatile long confirmed = -1;
@@ -48,9 +55,9 @@ final class WriterProgress {
         return AtomicLongFieldUpdater.newUpdater(WriterProgress.class, field);
     }
 
-    // ---- ids
+    // ---- entry ids
 
-    /** Last add confirmed, −1 if none. */
+    /** Returns the LAC, or -1 if there is none. */
     long confirmed() {
         return confirmed;
     }
@@ -61,17 +68,17 @@ final class WriterProgress {
         }
     }
 
-    /** Highest id that the loop has taken, −1 if none. */
+    /** Returns the highest entry id that the loop has assigned, or -1 if there is none. */
     long pushed() {
         return pushed;
     }
 
-    /** Payload bytes of the entries that the loop has taken. */
+    /** Returns the total payload bytes of the entries that have an id. */
     long length() {
         return length;
     }
 
-    /** The loop has taken the entries up to {@code entry}, of {@code bytesOfAll} payload bytes. */
+    /** Publishes the highest assigned entry id and the total payload bytes up to it. */
     void pushed(long entry, long bytesOfAll) {
         if (pushed != entry) {
             PUSHED.lazySet(this, entry);
@@ -79,9 +86,9 @@ final class WriterProgress {
         }
     }
 
-    // ---- how long it takes; the loop only
+    // ---- latency metrics; confined to the loop
 
-    /** The loop has taken an entry of {@code payloadBytes}, for which {@code waiter} waits. */
+    /** Counts an entry's bytes and starts measuring its append latency. */
     void begins(Promise<Long> waiter, int payloadBytes, ClientLoop home) {
         home.metrics().appendedBytes.add(payloadBytes);
         if (waiter instanceof ClientPromise<Long> timed) {
@@ -89,7 +96,10 @@ final class WriterProgress {
         }
     }
 
-    /** The first bookie has {@code entry}: times the quorum, unless that of another entry is being timed. */
+    /**
+     * Handles a bookie's acknowledgement of {@code entry}. Starts measuring the time to its ack quorum, unless another
+     * entry is being measured.
+     */
     void answered(long entry, ClientLoop home) {
         if (timedEntry < 0) {
             timedEntry = entry;
@@ -97,7 +107,7 @@ final class WriterProgress {
         }
     }
 
-    /** {@code entry} is acknowledged. */
+    /** Records the latencies of an entry that has been confirmed. */
     void acknowledged(Promise<Long> waiter, long entry, ClientLoop home) {
         if (entry == timedEntry) {
             timedEntry = -1;
@@ -110,12 +120,12 @@ final class WriterProgress {
 
     // ---- the window
 
-    /** Notes what is in flight; the loop only. */
+    /** Updates the entries and bytes in flight. Must be called on the loop. */
     void inFlight(long entriesNow, long bytesNow) {
         count(entriesNow, bytesNow, 0, 0);
     }
 
-    /** Notes what is in flight now that one of the entries that were handed over is taken; the loop only. */
+    /** Moves one entry from queued to in flight, and updates the totals in flight. Must be called on the loop. */
     void taken(long bytesOfEntry, long entriesNow, long bytesNow) {
         count(entriesNow, bytesNow, 1, bytesOfEntry);
         BYTES_HANDED.addAndGet(this, -bytesOfEntry);
@@ -135,13 +145,16 @@ final class WriterProgress {
         }
     }
 
-    /** Whether one more entry of {@code more} bytes may enter; one that is larger than the window may enter an empty one. */
+    /** Returns whether an entry of {@code size} bytes fits. An empty window admits an entry of any size. */
     boolean admits(long more) {
         long all = entries;
         return all < entriesMax && (all == 0 || bytes + more <= bytesMax);
     }
 
-    /** Reserves room for an entry that is handed over; false, and nothing reserved, if there is none. Any thread. */
+    /**
+     * Reserves space for an entry that is about to be queued. Returns false, without reserving anything, if it does not
+     * fit. May be called from any thread.
+     */
     boolean reserve(long more) {
         if (!shared) {
             shared = true;
@@ -157,7 +170,7 @@ final class WriterProgress {
         return false;
     }
 
-    /** Gives the reservation of an entry back that was not taken. */
+    /** Releases the reservation of an entry that will not be sent from the queue. */
     void release(long bytesOfEntry) {
         ENTRIES.decrementAndGet(this);
         BYTES.addAndGet(this, -bytesOfEntry);
@@ -165,22 +178,22 @@ final class WriterProgress {
         ENTRIES_HANDED.decrementAndGet(this);
     }
 
-    /** Whether other threads append, too: then the window may fill up at any moment. */
+    /** Returns whether other threads have appended, in which case the window can fill up at any moment. */
     boolean shared() {
         return shared;
     }
 
-    /** Entries handed over and not yet taken by the loop. */
+    /** Returns the number of entries that are queued for the loop. */
     long handed() {
         return entriesHanded;
     }
 
-    /** Payload bytes of these. */
+    /** Returns the payload bytes of the entries that are queued for the loop. */
     long handedBytes() {
         return bytesHanded;
     }
 
-    /** Whether what is in flight takes half of the window or more; the loop only. */
+    /** Returns whether the entries in flight fill at least half of the window. Must be called on the loop. */
     boolean halfFull() {
         return entriesInFlight * 2 >= entriesMax || bytesInFlight * 2 >= bytesMax;
     }
@@ -189,12 +202,12 @@ final class WriterProgress {
         return !admits(0);
     }
 
-    /** Whether there is room enough to let a caller that was refused go on: an eighth of the window. */
+    /** Returns whether an eighth of the window is free, which is enough to resume a refused or blocked caller. */
     boolean roomy() {
         return entries <= entriesMax - Math.max(1, entriesMax / 8) && bytes <= bytesMax - bytesMax / 8;
     }
 
-    /** How full the window is, for messages. */
+    /** Describes the window usage, for messages. */
     @Override
     public String toString() {
         return "%d of %d entries, %d of %d bytes".formatted(entries, entriesMax, bytes, bytesMax);

@@ -9,8 +9,8 @@ import io.daybook.ledger.session.DecisionTrace;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ledger's record as its writer last saw it, and what the writer is about to make of it: at most one conditional write at a time, whose precondition
- * is looked at again at each attempt (R6, R8). Belongs to one state machine.
+ * A writer's view of its ledger's metadata: the last committed version, and the update that is being written. At most
+ * one compare-and-set is in flight, and every attempt checks again that the ledger is open (R6, R8). Not thread-safe.
  */
 final class WrittenRecord {
     private final LedgerId ledger;
@@ -18,7 +18,8 @@ final class WrittenRecord {
     private final DecisionTrace trace;
 
     private LedgerMetadata committed;
-    private long lastFragmentFrom; // of committed
+    // The first entry of the last fragment of the committed metadata.
+    private long lastFragmentFrom;
     private int version;
     private @Nullable LedgerMetadata proposal;
 
@@ -31,22 +32,25 @@ final class WrittenRecord {
         this.trace = trace;
     }
 
-    /** As last committed or found. */
+    /** Returns the metadata as it was last written or read. */
     LedgerMetadata committed() {
         return committed;
     }
 
-    /** First entry of the last fragment of {@link #committed}. */
+    /** Returns the first entry of the last fragment of {@link #committed}. */
     long lastFragmentFrom() {
         return lastFragmentFrom;
     }
 
-    /** Whether the outcome of a write is awaited. */
+    /** Returns whether a write is in flight. */
     boolean writing() {
         return proposal != null;
     }
 
-    /** Writes {@code next}; returns false, with nothing written, if the ledger is not open any more: its record is another owner's then (R8, R9). */
+    /**
+     * Starts writing {@code next}. Returns false, without writing, if the ledger is no longer open, because another
+     * client then owns its metadata (R8, R9).
+     */
     boolean attempt(LedgerMetadata next) {
         if (committed.state() != LedgerState.OPEN) {
             return false;
@@ -56,27 +60,30 @@ final class WrittenRecord {
         return true;
     }
 
-    /** What was attempted is written. */
+    /** Records that the write in flight succeeded. */
     void applied(int newVersion) {
         LedgerMetadata written = proposal;
         if (written == null) {
-            throw new IllegalStateException("nothing of ledger %s was being written".formatted(ledger));
+            throw new IllegalStateException("no metadata write of ledger %s is in flight".formatted(ledger));
         }
-        found(written, newVersion);
+        setCommitted(written, newVersion);
     }
 
-    /** The record turned out to be {@code found} and what was attempted not to be written; attempts it again if that is right. */
+    /**
+     * Classifies a failed compare-and-set by the metadata that was {@code found}, and retries the write if the conflict
+     * is harmless.
+     */
     Conflict conflict(LedgerMetadata found, int foundVersion) {
         LedgerMetadata wanted = proposal;
         if (wanted == null) {
-            throw new IllegalStateException("nothing of ledger %s was being written".formatted(ledger));
+            throw new IllegalStateException("no metadata write of ledger %s is in flight".formatted(ledger));
         }
         boolean unchanged = found.lastFragment().equals(committed.lastFragment());
         boolean ours = !wanted.closed() && found.lastFragment().equals(wanted.lastFragment());
         if (found.state() == LedgerState.OPEN && unchanged) {
-            // only a sealed fragment was repaired (R10)
-            trace.note("the record moved on to version %s with the same last fragment: applied again", foundVersion);
-            found(found, foundVersion);
+            // A repair changed only an earlier fragment, so the update still applies (R10).
+            trace.note("the metadata changed to version %s with the same last fragment: retrying the update", foundVersion);
+            setCommitted(found, foundVersion);
             attempt(
                     wanted.closed()
                             ? found.withClosed(wanted.lastEntry(), wanted.length(), CloseReason.CLEAN)
@@ -85,18 +92,18 @@ final class WrittenRecord {
         }
         if (found.state() == LedgerState.OPEN) {
             if (ours) {
-                found(found, foundVersion);
+                setCommitted(found, foundVersion);
             }
             return ours ? Conflict.APPLIED_EARLIER : Conflict.FOREIGN;
         }
         if (found.closed()) {
-            found(found, foundVersion);
+            setCommitted(found, foundVersion);
             return Conflict.SEALED;
         }
         return Conflict.IN_RECOVERY;
     }
 
-    /** What is certain of an entry in flight (R58): a closed record decides, else nobody knows. */
+    /** Returns the outcome of an entry in flight, which is unknown unless the ledger is closed (R58). */
     Outcome outcome(long entry) {
         if (!committed.closed()) {
             return Outcome.UNKNOWN;
@@ -104,33 +111,33 @@ final class WrittenRecord {
         return entry <= committed.lastEntry() ? Outcome.APPLIED : Outcome.NOT_APPLIED;
     }
 
-    /** Awaits nothing any more. */
+    /** Stops waiting for the write in flight. */
     void stop() {
         proposal = null;
     }
 
-    private void found(LedgerMetadata record, int itsVersion) {
+    private void setCommitted(LedgerMetadata record, int itsVersion) {
         proposal = null;
         committed = record;
         lastFragmentFrom = record.lastFragment().firstEntry();
         version = itsVersion;
     }
 
-    /** What a conflict means (R46b). */
+    /** The meaning of a failed compare-and-set (R46b). */
     enum Conflict {
-        /** The write was only overtaken, and is under way again. */
+        /** The concurrent change was harmless, and the write is being retried. */
         ATTEMPTED_AGAIN,
-        /** An earlier attempt had succeeded. */
+        /** An earlier attempt of this write had succeeded. */
         APPLIED_EARLIER,
-        /** Somebody closed the ledger. */
+        /** The ledger is closed. */
         SEALED,
-        /** Somebody recovers it. */
+        /** Another client is recovering the ledger. */
         IN_RECOVERY,
-        /** Its last fragment is neither what was committed nor what was attempted: nobody may do that. */
+        /** The last fragment is neither the committed one nor the proposed one, which violates the protocol. */
         FOREIGN
     }
 
-    /** Where the writes go. */
+    /** Performs the metadata writes. */
     interface Writes {
         void compareAndSet(LedgerMetadata next, int version);
     }

@@ -1,8 +1,11 @@
 /**
- * Writing a ledger. {@code AppendProtocol} is the state machine that decides what is confirmed and when a bookie is replaced, and does
- * nothing itself; {@code QuorumWriter} turns its effects into requests, metadata writes and timers.
+ * The ledger writer. {@code AppendProtocol} is a state machine without I/O that decides when entries are confirmed and
+ * when bookies are replaced. {@code QuorumWriter} turns its effects into requests, metadata writes and timers.
+ * {@code DeferredSyncWriter} extends that writer with deferred sync, and {@code ExplicitIdWriter} wraps it to support
+ * caller-chosen entry ids.
  *
- * <p>{@code DeferredSyncWriter} and {@code ExplicitIdWriter} stand around the plain writer, which knows neither.
+ * <p>A <i>slot</i> is a position in the ensemble, and a <i>tenure</i> numbers the period during which one bookie holds
+ * a slot. Numbers such as (R46) refer to the rules in docs/protocol.md.
  */
 @NullMarked
 package io.daybook.ledger.write;
