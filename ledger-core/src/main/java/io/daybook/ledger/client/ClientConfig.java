@@ -67,10 +67,10 @@ public record ClientConfig(
             TlsSettings.OFF);
 
     public ClientConfig {
-        checkWait("add-timeout", addTimeout);
-        checkWait("read-timeout", readTimeout);
-        checkWait("hedge-delay", hedgeDelay);
-        checkWait("quarantine", quarantine);
+        checkDuration("add-timeout", addTimeout);
+        checkDuration("read-timeout", readTimeout);
+        checkDuration("hedge-delay", hedgeDelay);
+        checkDuration("quarantine", quarantine);
         Objects.requireNonNull(windowSize, "window-size is null");
         Objects.requireNonNull(bookieBudget, "bookie-budget is null");
         Objects.requireNonNull(readAhead, "read-ahead is null");
@@ -85,7 +85,7 @@ public record ClientConfig(
                 frameSizeMax);
     }
 
-    private static void checkWait(String name, Duration wait) {
+    private static void checkDuration(String name, Duration wait) {
         Check.argument(
                 !wait.isNegative() && wait.compareTo(Duration.ofDays(365)) <= 0,
                 "%s is %s but must be between 0 and 365 days",

@@ -15,13 +15,13 @@ final class LedgerAccess {
      * Returns whether the caller's password is correct. If the metadata stores no password, the bookies check it
      * instead.
      */
-    static boolean permits(LedgerMetadata record, OpenOptions options) {
-        return !record.hasPassword() || record.password().equals(options.password());
+    static boolean permits(LedgerMetadata metadata, OpenOptions options) {
+        return !metadata.hasPassword() || metadata.password().equals(options.password());
     }
 
     /** Returns the password from which the digest and master key are derived, for a permitted caller. */
-    static Password password(LedgerMetadata record, OpenOptions options) {
-        return record.hasPassword() ? record.password() : options.password();
+    static Password password(LedgerMetadata metadata, OpenOptions options) {
+        return metadata.hasPassword() ? metadata.password() : options.password();
     }
 
     /** Returns the failure for a wrong password. */

@@ -103,15 +103,15 @@ public final class LedgerClientFactory {
             ClientConfig config, Transport transport, Metrics metrics) {
         // The queue holds a full window plus the budget for a lagging bookie, so that a writer detects the lag before
         // the queue is full.
-        long most = Long.MAX_VALUE / 4;
+        long overflowLimit = Long.MAX_VALUE / 4;
         DataSize queueSizeMax =
-                DataSize.bytes(Math.min(most, config.windowSize().bytes())
-                        + 2 * Math.min(most, config.bookieBudget().bytes()));
+                DataSize.bytes(Math.min(overflowLimit, config.windowSize().bytes())
+                        + 2 * Math.min(overflowLimit, config.bookieBudget().bytes()));
         PoolConfig pools =
                 PoolConfig.of(config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_HOT, queueSizeMax);
         return (registry, loop) -> {
             ConnectionPool pool = new ConnectionPool(
-                    transport, loop, new Addresses(registry, new Announced(registry)), pools, metrics);
+                    transport, loop, new RegistryResolver(registry, new FeatureCache(registry)), pools, metrics);
             return new ClientLoop.Connections(pool, pool::close);
         };
     }
@@ -158,29 +158,29 @@ public final class LedgerClientFactory {
         Objects.requireNonNull(onClosed, "onClosed must not be null");
         Loop first = loops.all().get(0);
         Promise<LedgerClient> result = first.promise();
-        Futures.whenDone(SameClusterStore.open(store, cluster, first, metrics), first, (same, failure) -> {
-            if (same == null) {
+        Futures.whenDone(SameClusterStore.open(store, cluster, first, metrics), first, (clusterStore, failure) -> {
+            if (clusterStore == null) {
                 result.completeExceptionally(openFailure(cluster, failure));
                 return;
             }
-            BookieRegistry registry = new BookieRegistry(same, same.cluster());
+            BookieRegistry registry = new BookieRegistry(clusterStore, clusterStore.cluster());
             Futures.whenDone(registry.follow(first), first, (members, refused) -> {
                 if (members == null) {
                     registry.close();
-                    same.close();
+                    clusterStore.close();
                     result.completeExceptionally(openFailure(cluster, refused));
                     return;
                 }
-                LedgerMetadataStore metadata = new LedgerMetadataStore(same, same.cluster(), entropy);
+                LedgerMetadataStore metadata = new LedgerMetadataStore(clusterStore, clusterStore.cluster(), entropy);
                 EntryLimit entryLimit = new EntryLimit(config, registry::members);
-                Map<Loop, ClientLoop> homes = new LinkedHashMap<>();
+                Map<Loop, ClientLoop> clientLoops = new LinkedHashMap<>();
                 for (Loop loop : loops.all()) {
-                    ClientLoop.Connections its = connections.apply(registry, loop);
-                    homes.put(
+                    ClientLoop.Connections loopConnections = connections.apply(registry, loop);
+                    clientLoops.put(
                             loop,
-                            home(
+                            newClientLoop(
                                     loop,
-                                    its,
+                                    loopConnections,
                                     metadata,
                                     registry,
                                     config,
@@ -190,14 +190,14 @@ public final class LedgerClientFactory {
                                     recoveryLimits));
                 }
                 result.complete(new QuorumLedgerClient(
-                        entryLimit, metadata, registry, loops, homes, metrics, List.of(same::close, onClosed)));
+                        entryLimit, metadata, registry, loops, clientLoops, metrics, List.of(clusterStore::close, onClosed)));
             });
         });
         return result;
     }
 
     /** Creates the state that the writers, readers and recoveries of one loop share. */
-    static ClientLoop home(
+    static ClientLoop newClientLoop(
             Loop loop,
             ClientLoop.Connections connections,
             LedgerMetadataStore metadata,
@@ -214,9 +214,9 @@ public final class LedgerClientFactory {
                 config,
                 entryLimit,
                 placement,
-                new Registered(registry),
+                new CandidateCache(registry),
                 registry::members,
-                new Announced(registry),
+                new FeatureCache(registry),
                 new ReadMeters(metrics),
                 recoveryLimits);
     }
@@ -230,7 +230,7 @@ public final class LedgerClientFactory {
     }
 
     /** Resolves a bookie's address and capabilities from the bookie registry. */
-    private record Addresses(BookieRegistry registry, Announced features) implements BookieResolver {
+    private record RegistryResolver(BookieRegistry registry, FeatureCache features) implements BookieResolver {
         @Override
         public Promise<HostPort> resolve(BookieId bookie, Loop loop) {
             return registry.resolve(bookie, loop);
@@ -259,47 +259,47 @@ public final class LedgerClientFactory {
      * because a bookie that has lost its ZooKeeper session keeps serving its existing connections. Confined to one
      * loop.
      */
-    private static final class Announced implements BiPredicate<BookieId, String> {
+    private static final class FeatureCache implements BiPredicate<BookieId, String> {
         private final BookieRegistry registry;
-        private final Map<BookieId, Set<String>> known = new LinkedHashMap<>();
-        private Membership seen = Membership.UNKNOWN;
+        private final Map<BookieId, Set<String>> featuresByBookie = new LinkedHashMap<>();
+        private Membership lastMembership = Membership.UNKNOWN;
 
-        Announced(BookieRegistry registry) {
+        FeatureCache(BookieRegistry registry) {
             this.registry = registry;
         }
 
         @Override
         public boolean test(BookieId bookie, String feature) {
             Membership now = registry.members();
-            if (now != seen) {
-                seen = now;
-                known.keySet().removeIf(each -> now.find(each) != null);
+            if (now != lastMembership) {
+                lastMembership = now;
+                featuresByBookie.keySet().removeIf(each -> now.find(each) != null);
             }
-            Set<String> features = known.get(bookie);
+            Set<String> features = featuresByBookie.get(bookie);
             if (features == null) {
                 RegisteredBookie registered = now.find(bookie);
                 features = registered == null ? Set.of() : registered.features();
-                known.put(bookie, features);
+                featuresByBookie.put(bookie, features);
             }
             return features.contains(feature);
         }
     }
 
     /** Supplies the registered bookies as candidates for placement. Confined to one loop. */
-    private static final class Registered implements Supplier<Candidates> {
+    private static final class CandidateCache implements Supplier<Candidates> {
         private final BookieRegistry registry;
-        private Membership seen = Membership.UNKNOWN;
+        private Membership lastMembership = Membership.UNKNOWN;
         private Candidates candidates = Candidates.NONE;
 
-        Registered(BookieRegistry registry) {
+        CandidateCache(BookieRegistry registry) {
             this.registry = registry;
         }
 
         @Override
         public Candidates get() {
             Membership now = registry.members();
-            if (now != seen) {
-                seen = now;
+            if (now != lastMembership) {
+                lastMembership = now;
                 candidates = candidates.after(now);
             }
             return candidates;

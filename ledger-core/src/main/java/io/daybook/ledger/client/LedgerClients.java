@@ -96,8 +96,8 @@ public final class LedgerClients {
      * @throws io.daybook.base.tls.TlsException if the TLS files cannot be used
      */
     public static CompletableFuture<LedgerClient> connect(String uri, ClientConfig config) {
-        MetadataUri place = MetadataUri.parse(uri);
-        Promise<Cluster> opened = Cluster.open(place, config);
+        MetadataUri metadataUri = MetadataUri.parse(uri);
+        Promise<Cluster> opened = Cluster.open(metadataUri, config);
         Promise<LedgerClient> connected = opened.loop().promise();
         opened.onComplete(
                 cluster -> cluster.openLedgers(cluster::close).onComplete(
@@ -111,7 +111,7 @@ public final class LedgerClients {
                             connected.completeExceptionally(failure);
                             cluster.close();
                         }),
-                failure -> connected.completeExceptionally(LedgerClientFactory.openFailure(place, failure)));
+                failure -> connected.completeExceptionally(LedgerClientFactory.openFailure(metadataUri, failure)));
         return connected;
     }
 

@@ -31,7 +31,7 @@ final class LedgerDeletion {
     private final LedgerId ledger;
     private final OpenOptions options;
     private final boolean force;
-    private final ClientLoop home;
+    private final ClientLoop clientLoop;
     private final Loop loop;
     private final LedgerMetadataStore metadata;
     private final Promise<Void> result;
@@ -42,13 +42,13 @@ final class LedgerDeletion {
      *
      * @param force whether to delete the ledger even if recovery cannot close it
      */
-    LedgerDeletion(LedgerId ledger, OpenOptions options, boolean force, ClientLoop home, Promise<Void> result) {
+    LedgerDeletion(LedgerId ledger, OpenOptions options, boolean force, ClientLoop clientLoop, Promise<Void> result) {
         this.ledger = ledger;
         this.options = options;
         this.force = force;
-        this.home = home;
-        this.loop = home.loop();
-        this.metadata = home.metadata();
+        this.clientLoop = clientLoop;
+        this.loop = clientLoop.loop();
+        this.metadata = clientLoop.metadata();
         this.result = result;
     }
 
@@ -63,14 +63,14 @@ final class LedgerDeletion {
             } else if (found.value().closed()) {
                 remove(found);
             } else {
-                seal(found);
+                recover(found);
             }
         });
     }
 
-    private void seal(Versioned<LedgerMetadata> found) {
+    private void recover(Versioned<LedgerMetadata> found) {
         Futures.whenDone(
-                RecoveryRun.start(ledger, found, LedgerAccess.password(found.value(), options), home),
+                RecoveryRun.start(ledger, found, LedgerAccess.password(found.value(), options), clientLoop),
                 loop,
                 (done, refused) -> {
                     if (done != null) {
@@ -78,14 +78,14 @@ final class LedgerDeletion {
                     } else if (refused instanceof LedgerException.NoSuchLedger) {
                         result.complete(null);
                     } else if (force && refused instanceof LedgerException.RecoveryUndecided) {
-                        removeAsItStands();
+                        removeWithoutRecovery();
                     } else {
                         fail(refused);
                     }
                 });
     }
 
-    private void removeAsItStands() {
+    private void removeWithoutRecovery() {
         Futures.whenDone(metadata.readLinearizable(ledger, loop), loop, (found, failure) -> {
             if (failure != null) {
                 fail(MetadataFailures.of(ledger, failure));
@@ -98,15 +98,15 @@ final class LedgerDeletion {
         });
     }
 
-    private void remove(Versioned<LedgerMetadata> record) {
+    private void remove(Versioned<LedgerMetadata> current) {
         attempts++;
-        Futures.whenDone(metadata.delete(ledger, record.version(), loop), loop, (outcome, failure) -> {
+        Futures.whenDone(metadata.delete(ledger, current.version(), loop), loop, (outcome, failure) -> {
             if (failure != null) {
                 fail(MetadataFailures.of(ledger, failure));
             } else if (!(outcome instanceof CasOutcome.Conflict)) {
                 LOG.info("ledger={} deleted", ledger);
-                home.traces().forget(ledger);
-                forgetHints();
+                clientLoop.traces().forget(ledger);
+                removeHints();
             } else if (attempts < ATTEMPTS_MAX) {
                 start();
             } else {
@@ -120,7 +120,7 @@ final class LedgerDeletion {
     }
 
     /** Removes the ledger's repair hints. A failure is only logged, because leftover hints are small and harmless. */
-    private void forgetHints() {
+    private void removeHints() {
         Futures.whenDone(metadata.hints().remove(ledger, loop), loop, (removed, failure) -> {
             if (failure != null) {
                 LOG.warn("ledger={} could not remove its repair hints: {}", ledger, failure.getMessage());

@@ -51,15 +51,15 @@ import org.slf4j.LoggerFactory;
 final class QuorumLedgerClient implements LedgerClient {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumLedgerClient.class);
     // How long close() waits for slow bookies to acknowledge confirmed entries.
-    private static final Duration LAST_COPIES = Duration.ofSeconds(2);
+    private static final Duration PENDING_ADDS_TIMEOUT = Duration.ofSeconds(2);
     // How long close() waits for missing replicas to be recorded as repair hints.
-    private static final Duration LAST_NOTES = Duration.ofSeconds(1);
+    private static final Duration REPAIR_HINTS_TIMEOUT = Duration.ofSeconds(1);
 
     private final EntryLimit entryLimit;
     private final LedgerMetadataStore metadata;
     private final BookieRegistry registry;
     private final Loops loops;
-    private final Map<Loop, ClientLoop> homes;
+    private final Map<Loop, ClientLoop> clientLoops;
     private final Metrics metrics;
     private final List<MetaStore.Watch> watches = new ArrayList<>();
     private final Closing closing;
@@ -75,20 +75,20 @@ final class QuorumLedgerClient implements LedgerClient {
             LedgerMetadataStore metadata,
             BookieRegistry registry,
             Loops loops,
-            Map<Loop, ClientLoop> homes,
+            Map<Loop, ClientLoop> clientLoops,
             Metrics metrics,
             List<Runnable> closeAfter) {
         this.entryLimit = entryLimit;
         this.metadata = metadata;
         this.registry = registry;
         this.loops = loops;
-        this.homes = homes;
+        this.clientLoops = clientLoops;
         this.metrics = metrics;
-        homes.forEach((loop, home) -> watches.add(registry.watch(home::onMembership, loop)));
+        clientLoops.forEach((loop, clientLoop) -> watches.add(registry.watch(clientLoop::onMembership, loop)));
         List<Runnable> parts = new ArrayList<>();
-        parts.add(() -> endHandles(LAST_COPIES));
+        parts.add(() -> endHandles(PENDING_ADDS_TIMEOUT));
         parts.add(this::closeConnections);
-        parts.add(() -> endHandles(LAST_NOTES));
+        parts.add(() -> endHandles(REPAIR_HINTS_TIMEOUT));
         parts.addAll(closeAfter);
         this.closing = new Closing("a ledger client", parts);
     }
@@ -102,8 +102,8 @@ final class QuorumLedgerClient implements LedgerClient {
                 options.replication().ensemble(),
                 Ensemble.SLOTS_MAX);
         Loop first = options.loop() != null ? options.loop() : loops.all().get(0);
-        return on(first, (ClientLoop home, Promise<LedgerWriter> result) -> {
-            Choice choice = home.newEnsemble(options.replication());
+        return runOn(first, (ClientLoop clientLoop, Promise<LedgerWriter> result) -> {
+            Choice choice = clientLoop.newEnsemble(options.replication());
             if (!choice.complete()) {
                 result.completeExceptionally(new LedgerException.NotEnoughBookies(
                         Outcome.NOT_APPLIED,
@@ -115,7 +115,7 @@ final class QuorumLedgerClient implements LedgerClient {
                         null));
                 return;
             }
-            LedgerMetadata record = LedgerMetadata.open(
+            LedgerMetadata initial = LedgerMetadata.open(
                     options.replication(),
                     options.digestType(),
                     options.password(),
@@ -123,29 +123,29 @@ final class QuorumLedgerClient implements LedgerClient {
                     first.clock().millis(),
                     0,
                     options.custom());
-            Futures.whenDone(metadata.create(record, first), first, (made, failure) -> {
-                if (made == null) {
-                    result.completeExceptionally(known("no ledger was created", failure));
+            Futures.whenDone(metadata.create(initial, first), first, (created, failure) -> {
+                if (created == null) {
+                    result.completeExceptionally(asLedgerException("no ledger was created", failure));
                     return;
                 }
-                LOG.info("ledger={} created on {}", made.id(), choice.bookies());
+                LOG.info("ledger={} created on {}", created.id(), choice.bookies());
                 Loop owner = options.loop() != null
                         ? options.loop()
-                        : loops.of(made.id().value());
+                        : loops.of(created.id().value());
                 CompletableFuture<LedgerWriter> opened =
-                        on(owner, (itsHome, promise) -> promise.complete(QuorumWriter.open(made, options, itsHome)));
-                Futures.whenDone(opened, first, (writer, unopened) -> give(writer, unopened, result));
+                        runOn(owner, (ownerClientLoop, promise) -> promise.complete(QuorumWriter.open(created, options, ownerClientLoop)));
+                Futures.whenDone(opened, first, (writer, unopened) -> deliver(writer, unopened, result));
             });
         });
     }
 
     @Override
     public CompletableFuture<LedgerReader> open(LedgerId ledger, OpenOptions options) {
-        return on(
+        return runOn(
                 loop(ledger, options),
-                (home, result) -> withRecord(ledger, options, home, result, (found, password) -> {
-                    QuorumReader reader = QuorumReader.open(ledger, found, password, "", home);
-                    Futures.whenDone(reader.readLastAddConfirmed(), home.loop(), (confirmed, failure) -> {
+                (clientLoop, result) -> withMetadata(ledger, options, clientLoop, result, (found, password) -> {
+                    QuorumReader reader = QuorumReader.open(ledger, found, password, "", clientLoop);
+                    Futures.whenDone(reader.readLastAddConfirmed(), clientLoop.loop(), (confirmed, failure) -> {
                         if (failure
                                 != null) {
                                     // The reader still works with a lower LAC, and a real problem will surface on the
@@ -155,26 +155,26 @@ final class QuorumLedgerClient implements LedgerClient {
                                     ledger,
                                     failure.getMessage());
                         }
-                        give(reader, result);
+                        deliver(reader, result);
                     });
                 }));
     }
 
     @Override
     public CompletableFuture<LedgerReader> openAndRecover(LedgerId ledger, OpenOptions options) {
-        return on(
+        return runOn(
                 loop(ledger, options),
-                (home, result) -> withRecord(
+                (clientLoop, result) -> withMetadata(
                         ledger,
                         options,
-                        home,
+                        clientLoop,
                         result,
                         (found, password) -> Futures.whenDone(
-                                RecoveryRun.start(ledger, found, password, home), home.loop(), (done, failure) -> {
+                                RecoveryRun.start(ledger, found, password, clientLoop), clientLoop.loop(), (done, failure) -> {
                                     if (done != null) {
-                                        give(
+                                        deliver(
                                                 QuorumReader.open(
-                                                        ledger, done.record(), password, done.decisions(), home),
+                                                        ledger, done.record(), password, done.decisions(), clientLoop),
                                                 result);
                                     } else {
                                         result.completeExceptionally(failure);
@@ -184,24 +184,24 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<Void> delete(LedgerId ledger, OpenOptions options) {
-        return on(
+        return runOn(
                 loop(ledger, options),
-                (home, result) -> new LedgerDeletion(ledger, options, false, home, result).start());
+                (clientLoop, result) -> new LedgerDeletion(ledger, options, false, clientLoop, result).start());
     }
 
     @Override
     public CompletableFuture<Void> deleteUnrecoverable(LedgerId ledger, OpenOptions options) {
-        return on(
+        return runOn(
                 loop(ledger, options),
-                (home, result) -> new LedgerDeletion(ledger, options, true, home, result).start());
+                (clientLoop, result) -> new LedgerDeletion(ledger, options, true, clientLoop, result).start());
     }
 
     @Override
     public CompletableFuture<LedgerMetadata> metadata(LedgerId ledger) {
-        return on(
+        return runOn(
                 loops.of(ledger.value()),
-                (home, result) -> Futures.whenDone(
-                        metadata.readLinearizable(ledger, home.loop()), home.loop(), (found, failure) -> {
+                (clientLoop, result) -> Futures.whenDone(
+                        metadata.readLinearizable(ledger, clientLoop.loop()), clientLoop.loop(), (found, failure) -> {
                             if (found != null) {
                                 result.complete(found.value());
                             } else {
@@ -213,23 +213,23 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<List<RepairHint>> repairHints(LedgerId ledger) {
-        return on(loops.of(ledger.value()), (home, result) -> {
-            answer(metadata.hints().read(ledger, home.loop()), "the repair hints could not be read", result);
+        return runOn(loops.of(ledger.value()), (clientLoop, result) -> {
+            forward(metadata.hints().read(ledger, clientLoop.loop()), "the repair hints could not be read", result);
         });
     }
 
     @Override
     public CompletableFuture<List<String>> decisions(LedgerId ledger) {
-        return on(loops.of(ledger.value()), (home, result) -> {
-            answer(home.traces().of(ledger), "the decision trace of ledger %s could not be read".formatted(ledger), result);
+        return runOn(loops.of(ledger.value()), (clientLoop, result) -> {
+            forward(clientLoop.traces().of(ledger), "the decision trace of ledger %s could not be read".formatted(ledger), result);
         });
     }
 
     @Override
     public CompletableFuture<List<LedgerId>> list() {
-        return on(loops.all().get(0), (home, result) -> {
-            answer(
-                    metadata.list(home.loop())
+        return runOn(loops.all().get(0), (clientLoop, result) -> {
+            forward(
+                    metadata.list(clientLoop.loop())
                             .thenApply(ids ->
                                     Arrays.stream(ids).mapToObj(LedgerId::new).toList()),
                     "the ledgers could not be listed",
@@ -241,12 +241,12 @@ final class QuorumLedgerClient implements LedgerClient {
      * Completes {@code result} with the outcome of {@code found}, and prefixes a failure's message with
      * {@code context}.
      */
-    private static <T> void answer(CompletableFuture<T> found, String unless, Promise<T> result) {
+    private static <T> void forward(CompletableFuture<T> found, String context, Promise<T> result) {
         Futures.whenDone(found, result.loop(), (value, failure) -> {
             if (value != null) {
                 result.complete(value);
             } else {
-                result.completeExceptionally(known(unless, failure));
+                result.completeExceptionally(asLedgerException(context, failure));
             }
         });
     }
@@ -276,20 +276,20 @@ final class QuorumLedgerClient implements LedgerClient {
      * Ends all writers, readers and recoveries, and waits for them up to a timeout, because a bookie may hang. The wait
      * lets a slow bookie receive the latest entries, which would otherwise have to be re-replicated.
      */
-    private void endHandles(Duration most) {
+    private void endHandles(Duration timeout) {
         List<CompletableFuture<Void>> all = new ArrayList<>();
-        homes.forEach((loop, home) -> unlessLoopEnded(() -> {
+        clientLoops.forEach((loop, clientLoop) -> unlessLoopEnded(() -> {
             CompletableFuture<Void> ended = new CompletableFuture<>();
-            loop.run(() -> home.end().whenComplete((done, loopEnded) -> ended.complete(null)));
+            loop.run(() -> clientLoop.end().whenComplete((done, loopEnded) -> ended.complete(null)));
             all.add(ended);
         }));
-        loops.of(0).await(CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)), most);
+        loops.of(0).await(CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)), timeout);
     }
 
     private void closeConnections() {
         watches.forEach(watch -> unlessLoopEnded(watch::close));
         unlessLoopEnded(registry::close);
-        homes.forEach((loop, home) -> unlessLoopEnded(() -> loop.run(home::close)));
+        clientLoops.forEach((loop, clientLoop) -> unlessLoopEnded(() -> loop.run(clientLoop::close)));
     }
 
     private static void unlessLoopEnded(Runnable step) {
@@ -300,13 +300,13 @@ final class QuorumLedgerClient implements LedgerClient {
         }
     }
 
-    private <T> void withRecord(
+    private <T> void withMetadata(
             LedgerId ledger,
             OpenOptions options,
-            ClientLoop home,
+            ClientLoop clientLoop,
             Promise<T> result,
             BiConsumer<Versioned<LedgerMetadata>, Password> next) {
-        Futures.whenDone(metadata.readLinearizable(ledger, home.loop()), home.loop(), (found, failure) -> {
+        Futures.whenDone(metadata.readLinearizable(ledger, clientLoop.loop()), clientLoop.loop(), (found, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(MetadataFailures.of(ledger, failure));
             } else if (found == null) {
@@ -325,16 +325,16 @@ final class QuorumLedgerClient implements LedgerClient {
         return options.loop() != null ? options.loop() : loops.of(ledger.value());
     }
 
-    private <T> CompletableFuture<T> on(Loop loop, BiConsumer<ClientLoop, Promise<T>> call) {
+    private <T> CompletableFuture<T> runOn(Loop loop, BiConsumer<ClientLoop, Promise<T>> call) {
         if (closed) {
             return CompletableFuture.failedFuture(new LedgerException.HandleClosed(
                     Outcome.NOT_APPLIED, "the ledger client is closed; connect again"));
         }
-        ClientLoop home = homes.get(loop);
-        Check.argument(home != null, "the loop %s does not belong to this client", loop.name());
+        ClientLoop clientLoop = clientLoops.get(loop);
+        Check.argument(clientLoop != null, "the loop %s does not belong to this client", loop.name());
         Promise<T> result = ClientPromise.of(loop);
         try {
-            loop.run(() -> result.begin(() -> call.accept(home, result)));
+            loop.run(() -> result.begin(() -> call.accept(clientLoop, result)));
         } catch (RejectedExecutionException loopEnded) {
             return CompletableFuture.failedFuture(new LedgerException.HandleClosed(
                     Outcome.NOT_APPLIED, "the client was closed, and its loop %s has stopped".formatted(loop.name())));
@@ -343,14 +343,14 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     /** Hands a reader to the caller, or closes it if the caller has cancelled. Runs on the loop of {@code to}. */
-    private static void give(LedgerReader reader, Promise<LedgerReader> to) {
+    private static void deliver(LedgerReader reader, Promise<LedgerReader> to) {
         if (!to.complete(reader)) {
             reader.close();
         }
     }
 
     /** Hands a writer to the caller, or abandons it if the caller has cancelled. May be called from any loop. */
-    private static void give(@Nullable LedgerWriter writer, @Nullable Throwable failure, Promise<LedgerWriter> to) {
+    private static void deliver(@Nullable LedgerWriter writer, @Nullable Throwable failure, Promise<LedgerWriter> to) {
         if (writer == null) {
             to.completeExceptionally(Objects.requireNonNull(failure, "neither a writer nor a failure"));
             return;
@@ -362,7 +362,7 @@ final class QuorumLedgerClient implements LedgerClient {
         });
     }
 
-    private static LedgerException known(String what, @Nullable Throwable failure) {
+    private static LedgerException asLedgerException(String what, @Nullable Throwable failure) {
         return failure instanceof LedgerException typed ? typed
                 : new LedgerException.MetadataFailed(
                         Outcome.UNKNOWN,

@@ -61,7 +61,7 @@ public final class RepairAccess implements AutoCloseable {
                     opened.completeExceptionally(unread);
                     return;
                 }
-                ClientLoop home = LedgerClientFactory.home(
+                ClientLoop home = LedgerClientFactory.newClientLoop(
                         loop,
                         LedgerClientFactory.connections(config, transport, metrics).apply(registry, loop),
                         new LedgerMetadataStore(same, same.cluster(), entropy),

@@ -119,13 +119,13 @@ final class WriteBack {
 
     private @Nullable LedgerException onBusy(int slot, long entry) {
         window.refuse(entry, slot);
-        if (busy.pausing(slot)) {
+        if (busy.backingOff(slot)) {
             return null;
         }
-        if (busy.outOfPatience(slot)) {
+        if (busy.retriesExhausted(slot)) {
             return fail(slot, "stayed too busy");
         }
-        effects.pause(attempt, LedgerRecovery.Pause.BUSY, slot, busy.pauseNanos(slot));
+        effects.pause(attempt, LedgerRecovery.Pause.BUSY, slot, busy.startBackoff(slot));
         return null;
     }
 
@@ -133,7 +133,7 @@ final class WriteBack {
         if (change.failed(slot)) {
             return;
         }
-        busy.pauseOver(slot);
+        busy.endBackoff(slot);
         for (long entry = window.first(); entry < window.next(); entry++) {
             if (replication.holds(slot, entry) && window.takeRefusal(entry, slot)) {
                 send(slot, entry);
@@ -151,11 +151,11 @@ final class WriteBack {
         Choice replacements = plan.replacements();
         switch (plan.verdict()) {
             case CHANGE -> replace(plan.members());
-            case DEGRADED -> trace.note("degraded: %s failed, %s", change.explained(), replacements.explained());
+            case DEGRADED -> trace.note("degraded: %s failed, %s", change.describe(), replacements.explained());
             case TOO_FEW -> {
                 return new LedgerException.RecoveryUndecided(
                         "ledger %s cannot be recovered now: %s failed while entries were written back, and of replacements %s; try again when more bookies are up"
-                                .formatted(ledger, change.explained(), replacements.explained()),
+                                .formatted(ledger, change.describe(), replacements.explained()),
                         null);
             }
         }

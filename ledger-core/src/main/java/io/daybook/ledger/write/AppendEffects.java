@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * The actions that an {@link AppendProtocol} asks its driver to perform. An implementation must report results as later
- * events, not from inside the call. Only the queries {@link #pick}, {@link #isBack}, {@link #outstandingBytes} and
+ * events, not from inside the call. Only the queries {@link #pick}, {@link #hasReturned}, {@link #outstandingBytes} and
  * {@link #ownOutstandingBytes} return their results directly.
  *
  * @param <T> the driver's context for an append, which is passed back when the append completes
@@ -39,18 +39,18 @@ public interface AppendEffects<T> {
     }
 
     /** Returns whether a failed bookie appears to be available again. */
-    default boolean isBack(BookieId bookie) {
+    default boolean hasReturned(BookieId bookie) {
         return false;
     }
 
     /** Reports that {@code bookie} failed, so that other writers can avoid it. */
-    void suspected(BookieId bookie, String why);
+    void bookieFailed(BookieId bookie, String why);
 
     /** Schedules a call of {@link AppendProtocol#onSlotRetry} after a backoff. */
-    void retrySlot(int slot, int tenure, long pauseNanos);
+    void retrySlot(int slot, int tenure, long backoffNanos);
 
     /** Schedules a call of {@link AppendProtocol#onChangeRetry} after a backoff. */
-    void retryChange(long pauseNanos);
+    void retryChange(long backoffNanos);
 
     /** Reports a successful append. Called in entry id order. */
     void acknowledged(T waiter, long entry);
@@ -59,7 +59,7 @@ public interface AppendEffects<T> {
     void failed(T waiter, LedgerException why);
 
     /** Reports that an ensemble change was committed to {@code metadata}. */
-    void changed(LedgerMetadata metadata);
+    void ensembleChanged(LedgerMetadata metadata);
 
     /** Reports that the ledger was closed as requested. No effect follows. */
     void closed(LedgerMetadata metadata);

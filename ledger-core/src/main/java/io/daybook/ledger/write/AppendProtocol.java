@@ -48,7 +48,7 @@ public final class AppendProtocol<T> {
     private final int changesMax;
     private final AppendEffects<T> effects;
     private final DecisionTrace trace;
-    private final WrittenRecord record;
+    private final WriterMetadata ledgerState;
     private final Ensemble ensemble;
     private final EnsembleChange change;
     private final ChangeRetries retries;
@@ -63,7 +63,7 @@ public final class AppendProtocol<T> {
     // Whether the close waits for pending entries. Cleared by closeNow().
     private boolean draining = true;
     // Set when the writer closes the ledger by itself, after too many ensemble changes.
-    private @Nullable WriterFailure sealBecause;
+    private @Nullable WriterFailure forcedCloseReason;
     private int changes;
     private long lastAddConfirmed = -1;
     // Total payload bytes of all submitted entries.
@@ -89,19 +89,19 @@ public final class AppendProtocol<T> {
         this.changesMax = changesMax;
         this.effects = effects;
         this.trace = trace;
-        this.record = new WrittenRecord(ledger, created, version, effects::compareAndSet, trace);
+        this.ledgerState = new WriterMetadata(ledger, created, version, effects::compareAndSet, trace);
         this.ensemble = new Ensemble(replication, created.lastFragment().bookies());
         this.change = new EnsembleChange(ensemble);
         this.retries = new ChangeRetries(effects::retryChange);
         this.busy = new BusySlots(replication.ensemble());
         this.lag = new LagWatch(replication, bookieBudgetBytes);
-        this.copies = new MissingCopies(ensemble, record::committed);
+        this.copies = new MissingCopies(ensemble, ledgerState::committed);
         this.window = new AppendWindow<>(replication, 0, copies);
     }
 
     /** Returns whether {@link #append} may be called. Once false, it stays false. */
     public boolean accepts() {
-        return failure == null && !closing && sealBecause == null;
+        return failure == null && !closing && forcedCloseReason == null;
     }
 
     public Mode mode() {
@@ -109,7 +109,7 @@ public final class AppendProtocol<T> {
     }
 
     LedgerMetadata metadata() {
-        return record.committed();
+        return ledgerState.committed();
     }
 
     Ensemble ensemble() {
@@ -156,7 +156,7 @@ public final class AppendProtocol<T> {
     boolean lastFragmentIsRepairable() {
         return copies.hints().stream()
                 .anyMatch(hint ->
-                        hint.fragment() == record.committed().lastFragment().firstEntry()
+                        hint.fragment() == ledgerState.committed().lastFragment().firstEntry()
                                 && !change.failed(hint.slot()));
     }
 
@@ -175,8 +175,8 @@ public final class AppendProtocol<T> {
     }
 
     /** Stops waiting for in-flight adds of confirmed entries, and counts their replicas as missing. */
-    void giveUpCopies() {
-        copies.giveUp();
+    void markInFlightCopiesMissing() {
+        copies.markInFlightMissing();
     }
 
     /** Returns why the writer failed or was abandoned, or null if it is running or was closed normally. */
@@ -224,8 +224,8 @@ public final class AppendProtocol<T> {
             int from,
             int to,
             Status status,
-            @Nullable String unanswered) {
-        boolean stored = unanswered == null && status == Status.OK;
+            @Nullable String requestError) {
+        boolean stored = requestError == null && status == Status.OK;
         if (stored && mode != Mode.DEAD && ensemble.serves(slot, bookie, tenure)) {
             busy.accepted(slot);
             for (int i = from; i < to; i++) {
@@ -239,29 +239,29 @@ public final class AppendProtocol<T> {
         for (int i = from; i < to; i++) {
             if (mode == Mode.DEAD || ensemble.tenure(slot) != tenure) {
                 // An ack from a replaced bookie counts only as a replica in its old fragment (R42).
-                copies.ended(slot, tenure, entries[i], stored);
+                copies.onAddResult(slot, tenure, entries[i], stored);
             } else {
-                window.ended(entries[i], slot);
+                window.addFailed(entries[i], slot);
             }
             if (mode != Mode.DEAD && !stored && ensemble.member(slot).equals(bookie)) {
-                onRefused(bookie, slot, tenure, entries[i], status, unanswered);
+                onRefused(bookie, slot, tenure, entries[i], status, requestError);
             }
         }
     }
 
     private void onRefused(
-            BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String unanswered) {
-        if (unanswered == null && WriterFailure.isFatal(status)) {
+            BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String requestError) {
+        if (requestError == null && WriterFailure.isFatal(status)) {
             if (mode != Mode.CLOSING) {
                 // While the ledger is closing, every entry is settled and the metadata write decides the outcome.
                 trace.note("%s responded with %s for entry %s: stopped at entry %s", bookie, status, entry, lastAddConfirmed);
-                die(WriterFailure.refused(ledger, status, bookie, entry));
+                terminate(WriterFailure.refused(ledger, status, bookie, entry));
             }
         } else if (ensemble.tenure(slot) == tenure) {
-            if (unanswered == null && status == Status.BUSY) {
+            if (requestError == null && status == Status.BUSY) {
                 onBusy(slot, entry);
             } else {
-                onSlotFailed(slot, unanswered != null ? unanswered : "responded with " + status);
+                onSlotFailed(slot, requestError != null ? requestError : "responded with " + status);
             }
         }
     }
@@ -273,7 +273,7 @@ public final class AppendProtocol<T> {
         if (mode == Mode.DEAD || ensemble.tenure(slot) != tenure || change.failed(slot)) {
             return;
         }
-        busy.pauseOver(slot);
+        busy.endBackoff(slot);
         for (long entry = window.first(); entry < window.next(); entry++) {
             if (replication.holds(slot, entry) && window.takeRefusal(entry, slot)) {
                 send(slot, entry);
@@ -283,19 +283,19 @@ public final class AppendProtocol<T> {
 
     /** Retries the ensemble change, after the backoff requested by {@link AppendEffects#retryChange}. */
     public void onChangeRetry() {
-        retries.over();
+        retries.onTimer();
         maybeChange();
     }
 
     /** Gives each failed bookie that is available again its slot back, and resends the pending entries to it (R46f). */
-    public void onBookiesBack() {
-        long back = mode == Mode.RUN ? change.back(effects::isBack) : 0;
-        if (back != 0) {
-            trace.note("available again: %s", change.explained(back));
-            window.settle(back);
-            change.restore(back);
-            busy.resetAll(back);
-            window.withdrawAll(back, this::send);
+    public void onBookiesReturned() {
+        long returnedSlots = mode == Mode.RUN ? change.returnedSlots(effects::hasReturned) : 0;
+        if (returnedSlots != 0) {
+            trace.note("available again: %s", change.describe(returnedSlots));
+            window.settle(returnedSlots);
+            change.restore(returnedSlots);
+            busy.resetAll(returnedSlots);
+            window.withdrawAll(returnedSlots, this::send);
         }
     }
 
@@ -332,7 +332,7 @@ public final class AppendProtocol<T> {
 
     /** Returns whether no entry of the last fragment has been confirmed. */
     boolean lastFragmentEmpty() {
-        return lastAddConfirmed < record.lastFragmentFrom();
+        return lastAddConfirmed < ledgerState.lastFragmentFrom();
     }
 
     private boolean canReplace(int slot) {
@@ -341,16 +341,16 @@ public final class AppendProtocol<T> {
 
     /** Handles the success of the write requested by {@link AppendEffects#compareAndSet}. */
     public void onCommitted(int newVersion) {
-        if (!record.writing() || mode == Mode.DEAD) {
+        if (!ledgerState.writing() || mode == Mode.DEAD) {
             return;
         }
-        record.applied(newVersion);
-        LedgerMetadata committed = record.committed();
+        ledgerState.applied(newVersion);
+        LedgerMetadata committed = ledgerState.committed();
         if (committed.closed()) {
             trace.note("closed at entry %s, %s bytes", committed.lastEntry(), committed.length());
-            sealed();
+            onCloseCommitted();
         } else {
-            changed();
+            onEnsembleCommitted();
         }
     }
 
@@ -359,25 +359,25 @@ public final class AppendProtocol<T> {
      * write of this writer whose response was lost.
      */
     public void onConflict(LedgerMetadata found, int foundVersion) {
-        if (!record.writing() || mode == Mode.DEAD) {
+        if (!ledgerState.writing() || mode == Mode.DEAD) {
             return;
         }
-        switch (record.conflict(found, foundVersion)) {
+        switch (ledgerState.conflict(found, foundVersion)) {
             // The retry's result arrives as another event.
-            case ATTEMPTED_AGAIN -> {}
-            case APPLIED_EARLIER -> changed();
-            case SEALED -> adopt(found);
+            case RETRYING -> {}
+            case APPLIED_EARLIER -> onEnsembleCommitted();
+            case SEALED -> onClosedByOther(found);
             case IN_RECOVERY -> stopForRecovery();
-            case FOREIGN -> die(WriterFailure.foreignFragment(ledger, found.lastFragment()));
+            case FOREIGN -> terminate(WriterFailure.foreignFragment(ledger, found.lastFragment()));
         }
     }
 
     /** Handles a compare-and-set that failed because the ledger was deleted. */
     void onDeleted() {
-        if (record.writing()) {
+        if (ledgerState.writing()) {
             trace.note("the ledger was deleted");
-            copies.forget();
-            die(WriterFailure.deleted(ledger));
+            copies.onLedgerDeleted();
+            terminate(WriterFailure.deleted(ledger));
         }
     }
 
@@ -385,12 +385,12 @@ public final class AppendProtocol<T> {
      * Handles a compare-and-set that wrote nothing because the metadata store is unreachable. An ensemble change is
      * postponed, and the writer continues with the remaining bookies (R46c). A close fails.
      */
-    void onMetadataAway(String why, @Nullable Throwable cause) {
+    void onMetadataUnavailable(String why, @Nullable Throwable cause) {
         if (mode == Mode.CHANGING) {
             trace.note("the ensemble change is postponed: %s", why);
-            record.stop();
+            ledgerState.stop();
             mode = Mode.RUN;
-            retries.ask();
+            retries.schedule();
             advance();
         } else {
             onMetadataRefused(why, cause);
@@ -402,8 +402,8 @@ public final class AppendProtocol<T> {
      * message.
      */
     void onMetadataRefused(String why, @Nullable Throwable cause) {
-        if (record.writing()) {
-            die(WriterFailure.metadataRefused(ledger, why, cause));
+        if (ledgerState.writing()) {
+            terminate(WriterFailure.metadataRefused(ledger, why, cause));
         }
     }
 
@@ -411,16 +411,16 @@ public final class AppendProtocol<T> {
     public void close() {
         if (accepts()) {
             closing = true;
-            maybeSeal();
+            maybeClose();
         }
     }
 
     /** Closes the ledger at {@link #lastAddConfirmed()} without waiting. Pending appends fail. */
     void closeNow() {
-        if (failure == null && sealBecause == null) {
+        if (failure == null && forcedCloseReason == null) {
             closing = true;
             draining = false;
-            maybeSeal();
+            maybeClose();
         }
     }
 
@@ -428,7 +428,7 @@ public final class AppendProtocol<T> {
     void abandon(WriterFailure why) {
         if (mode != Mode.DEAD) {
             trace.note("abandoned at entry %s", lastAddConfirmed);
-            die(why);
+            terminate(why);
         }
     }
 
@@ -447,7 +447,7 @@ public final class AppendProtocol<T> {
      * Returns whether {@code entry} is pending, has an encoded size of at least {@code bytesMin}, and has a larger
      * payload than every confirmed entry.
      */
-    boolean outgrows(long entry, int bytesMin) {
+    boolean isLargestSoFar(long entry, int bytesMin) {
         return window.pending(entry)
                 && window.body(entry).readableBytes() >= bytesMin
                 && payloadBytes(entry) > largestConfirmed;
@@ -458,7 +458,7 @@ public final class AppendProtocol<T> {
      *
      * @return false if the entry is no longer pending
      */
-    boolean sendAgain(BookieId bookie, int slot, int tenure, long entry) {
+    boolean resend(BookieId bookie, int slot, int tenure, long entry) {
         if (!window.pending(entry)) {
             return false;
         }
@@ -470,7 +470,7 @@ public final class AppendProtocol<T> {
     void onBroken(RuntimeException broken) {
         if (mode != Mode.DEAD) {
             trace.note("invariant violated: %s", broken.getMessage());
-            die(WriterFailure.broken(ledger, broken));
+            terminate(WriterFailure.broken(ledger, broken));
         }
     }
 
@@ -485,17 +485,17 @@ public final class AppendProtocol<T> {
             // This runs callbacks that can change any state, so the loop condition is evaluated afresh.
             confirmHead();
         }
-        maybeSeal();
+        maybeClose();
     }
 
     private void confirmHead() {
         long entry = window.first();
         Check.state(entry == lastAddConfirmed + 1, "entry %s would follow %s", entry, lastAddConfirmed);
         Check.state(
-                entry >= record.lastFragmentFrom(),
+                entry >= ledgerState.lastFragmentFrom(),
                 "entry %s is in a sealed fragment, the last one starts at %s",
                 entry,
-                record.lastFragmentFrom());
+                ledgerState.lastFragmentFrom());
         lastAddConfirmed = entry;
         largestConfirmed = Math.max(largestConfirmed, window.length(entry) - confirmedLength);
         confirmedLength = window.length(entry);
@@ -507,21 +507,21 @@ public final class AppendProtocol<T> {
             return;
         }
         window.refuse(entry, slot);
-        if (busy.pausing(slot)) {
+        if (busy.backingOff(slot)) {
             // A backoff is already running, after which all refused entries are resent.
             return;
         }
-        if (busy.outOfPatience(slot)) {
+        if (busy.retriesExhausted(slot)) {
             onSlotFailed(slot, "stayed too busy");
         } else {
-            effects.retrySlot(slot, ensemble.tenure(slot), busy.pauseNanos(slot));
+            effects.retrySlot(slot, ensemble.tenure(slot), busy.startBackoff(slot));
         }
     }
 
     private void onSlotFailed(int slot, String why) {
         if (change.fail(slot, why)) {
             trace.note("slot %s: %s %s", slot, ensemble.member(slot), why);
-            effects.suspected(ensemble.member(slot), why);
+            effects.bookieFailed(ensemble.member(slot), why);
             maybeChange();
         }
     }
@@ -537,23 +537,23 @@ public final class AppendProtocol<T> {
     // ---- ensemble change (R46)
 
     private void maybeChange() {
-        if (mode != Mode.RUN || record.writing() || !change.anyFailed()) {
+        if (mode != Mode.RUN || ledgerState.writing() || !change.anyFailed()) {
             return;
         }
         if (changes >= changesMax) {
-            sealForTooManyChanges();
+            closeForTooManyChanges();
             return;
         }
         EnsembleChange.Plan plan = change.plan(effects::pick);
         String replacements = plan.replacements().explained();
         switch (plan.verdict()) {
             case TOO_FEW -> {
-                trace.note("too few bookies: %s failed, %s", change.explained(), replacements);
-                die(WriterFailure.tooFew(ledger, lastAddConfirmed, change.explained(), replacements));
+                trace.note("too few bookies: %s failed, %s", change.describe(), replacements);
+                terminate(WriterFailure.tooFew(ledger, lastAddConfirmed, change.describe(), replacements));
             }
             case DEGRADED -> {
-                if (retries.ask()) {
-                    trace.note("degraded: %s failed, %s", change.explained(), replacements);
+                if (retries.schedule()) {
+                    trace.note("degraded: %s failed, %s", change.describe(), replacements);
                 }
             }
             case CHANGE -> {
@@ -567,31 +567,31 @@ public final class AppendProtocol<T> {
     private void propose(List<BookieId> members) {
         long from = lastAddConfirmed + 1;
         Check.state(
-                from >= record.committed().lastFragment().firstEntry(),
+                from >= ledgerState.committed().lastFragment().firstEntry(),
                 "a fragment at %s would start below the last one, at %s",
                 from,
-                record.committed().lastFragment().firstEntry());
+                ledgerState.committed().lastFragment().firstEntry());
         trace.note("change from entry %s: %s to %s", from, ensemble.members(), members);
         // The new ensemble is used only after this write has succeeded (R46a).
-        attempt(record.committed().withLastFragment(new Fragment(from, members)));
+        attempt(ledgerState.committed().withLastFragment(new Fragment(from, members)));
     }
 
     /** Writes {@code next}, or stops the writer if the ledger is known to be no longer open (R8, R9). */
     private void attempt(LedgerMetadata next) {
-        if (!record.attempt(next)) {
+        if (!ledgerState.attempt(next)) {
             stopForRecovery();
         }
     }
 
     private void stopForRecovery() {
         trace.note("another client is recovering the ledger: stopped at entry %s (R9)", lastAddConfirmed);
-        die(WriterFailure.recovered(ledger));
+        terminate(WriterFailure.recovered(ledger));
     }
 
     /** Switches to the newly committed ensemble and resumes confirming entries. */
-    private void changed() {
-        install(record.committed().lastFragment());
-        effects.changed(record.committed());
+    private void onEnsembleCommitted() {
+        install(ledgerState.committed().lastFragment());
+        effects.ensembleChanged(ledgerState.committed());
         advance();
         maybeChange();
     }
@@ -616,29 +616,29 @@ public final class AppendProtocol<T> {
 
     // ---- closing and failure
 
-    private void sealForTooManyChanges() {
+    private void closeForTooManyChanges() {
         trace.note("changed the ensemble %s times: closing at entry %s (R46d)", changes, lastAddConfirmed);
-        sealBecause = WriterFailure.tooManyChanges(ledger, lastAddConfirmed, changes);
-        seal();
+        forcedCloseReason = WriterFailure.tooManyChanges(ledger, lastAddConfirmed, changes);
+        commitClose();
     }
 
-    private void maybeSeal() {
-        if (closing && mode == Mode.RUN && !record.writing() && (window.size() == 0 || !draining)) {
-            seal();
+    private void maybeClose() {
+        if (closing && mode == Mode.RUN && !ledgerState.writing() && (window.size() == 0 || !draining)) {
+            commitClose();
         }
     }
 
-    private void seal() {
+    private void commitClose() {
         // The LAC no longer advances.
         mode = Mode.CLOSING;
-        attempt(record.committed().withClosed(lastAddConfirmed, confirmedLength, CloseReason.CLEAN));
+        attempt(ledgerState.committed().withClosed(lastAddConfirmed, confirmedLength, CloseReason.CLEAN));
     }
 
     /**
      * Handles a ledger that another client closed. That is a success only if this writer was closing it at the same
      * entry.
      */
-    private void adopt(LedgerMetadata found) {
+    private void onClosedByOther(LedgerMetadata found) {
         Check.state(
                 found.lastEntry() >= lastAddConfirmed,
                 "the ledger was closed at entry %s although entry %s was acknowledged",
@@ -647,38 +647,38 @@ public final class AppendProtocol<T> {
         boolean same = found.lastEntry() == lastAddConfirmed && found.length() == confirmedLength;
         trace.note("found closed at entry %s, %s bytes", found.lastEntry(), found.length());
         if (mode == Mode.CLOSING && same) {
-            sealed();
+            onCloseCommitted();
             return;
         }
-        die(WriterFailure.sealedByOther(ledger, found.lastEntry(), lastAddConfirmed));
+        terminate(WriterFailure.sealedByOther(ledger, found.lastEntry(), lastAddConfirmed));
     }
 
-    private void sealed() {
-        WriterFailure because = sealBecause;
-        if (because != null) {
-            die(because);
+    private void onCloseCommitted() {
+        WriterFailure reason = forcedCloseReason;
+        if (reason != null) {
+            terminate(reason);
             return;
         }
         mode = Mode.DEAD;
         window.settle(~0L);
         if (window.size() > 0) {
-            failPending(WriterFailure.closedAtOnce(ledger, record.committed().lastEntry()));
+            failPending(WriterFailure.closedImmediately(ledger, ledgerState.committed().lastEntry()));
         }
-        effects.closed(record.committed());
+        effects.closed(ledgerState.committed());
     }
 
-    private void die(WriterFailure because) {
+    private void terminate(WriterFailure reason) {
         mode = Mode.DEAD;
-        failure = because;
-        record.stop();
+        failure = reason;
+        ledgerState.stop();
         window.settle(~0L);
-        failPending(because);
-        effects.ended(because);
+        failPending(reason);
+        effects.ended(reason);
     }
 
-    private void failPending(WriterFailure because) {
+    private void failPending(WriterFailure reason) {
         while (window.size() > 0) {
-            LedgerException why = because.with(record.outcome(window.first()));
+            LedgerException why = reason.with(ledgerState.outcome(window.first()));
             effects.failed(window.take(), why);
         }
     }

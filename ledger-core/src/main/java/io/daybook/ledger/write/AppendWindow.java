@@ -17,39 +17,39 @@ import org.jspecify.annotations.Nullable;
  * <p>The window owns the bodies of pending entries, and releases each when it is confirmed or dropped. Not thread-safe.
  */
 public final class AppendWindow<T> {
-    private static final int PLACES_MIN = 256;
+    private static final int INITIAL_CAPACITY = 256;
     // A ring of this capacity takes about 3 MiB.
-    private static final int PLACES_REMEMBERED_MAX = 1 << 16;
+    private static final int TRACKED_ENTRIES_MAX = 1 << 16;
 
     /** The approximate size of an entry beyond its payload. */
     private static final int OVERHEAD_BYTES = 64;
 
     private final Replication replication;
-    private final Laggards laggards;
+    private final MissingCopyListener listener;
 
     // The fields of one entry are adjacent in the arrays, because with a thousand writers on a loop, each additional
     // array access is a cache miss.
     // Elements per entry in the references array: the body and the waiter.
-    private static final int HELD = 2;
+    private static final int REFERENCES_PER_ENTRY = 2;
     // Elements per entry in the slotMasks array, at the following three offsets.
-    private static final int ANSWERS = 3;
+    private static final int MASKS_PER_ENTRY = 3;
     // Slots that have acknowledged the entry.
     private static final int ACKS = 0;
     // Slots that responded BUSY and need the entry resent.
     private static final int REFUSALS = 1;
     // Slots that were sent the entry and have not responded.
-    private static final int OPEN = 2;
+    private static final int IN_FLIGHT = 2;
 
     @SlotBits
-    private long[] answers = new long[PLACES_MIN * ANSWERS];
+    private long[] slotMasks = new long[INITIAL_CAPACITY * MASKS_PER_ENTRY];
 
-    private @Nullable Object[] held = new Object[PLACES_MIN * HELD];
+    private @Nullable Object[] references = new Object[INITIAL_CAPACITY * REFERENCES_PER_ENTRY];
     // The ledger's cumulative payload bytes at each entry.
-    private long[] lengths = new long[PLACES_MIN];
-    private int mask = PLACES_MIN - 1;
+    private long[] lengths = new long[INITIAL_CAPACITY];
+    private int mask = INITIAL_CAPACITY - 1;
 
     // The lowest entry id that has not been evicted from the ring.
-    private long remembered;
+    private long firstTracked;
     // The lowest unconfirmed entry id.
     private long first;
     // The id of the next entry.
@@ -58,10 +58,10 @@ public final class AppendWindow<T> {
     private long bytes;
 
     /** Creates a window whose first entry will be {@code firstEntry}. */
-    public AppendWindow(Replication replication, long firstEntry, Laggards laggards) {
+    public AppendWindow(Replication replication, long firstEntry, MissingCopyListener listener) {
         this.replication = replication;
-        this.laggards = laggards;
-        this.remembered = firstEntry;
+        this.listener = listener;
+        this.firstTracked = firstEntry;
         this.first = firstEntry;
         this.next = firstEntry;
     }
@@ -81,12 +81,12 @@ public final class AppendWindow<T> {
     }
 
     /** Returns the lowest entry id whose acknowledgements are still tracked. */
-    long remembered() {
-        return remembered;
+    long firstTracked() {
+        return firstTracked;
     }
 
     /** Returns the number of entries that the ring can hold before it grows. */
-    int places() {
+    int capacity() {
         return mask + 1;
     }
 
@@ -104,27 +104,27 @@ public final class AppendWindow<T> {
         if (next - first > mask) {
             grow();
         }
-        if (next - remembered > mask) {
-            if (openLate(remembered) != 0 && mask + 1 < PLACES_REMEMBERED_MAX) {
+        if (next - firstTracked > mask) {
+            if (slotsInFlight(firstTracked) != 0 && mask + 1 < TRACKED_ENTRIES_MAX) {
                 grow();
             } else {
-                forget(remembered);
+                evict(firstTracked);
             }
         }
-        int at = (int) next & mask;
-        held[at * HELD] = body;
-        held[at * HELD + 1] = waiter;
-        answers[at * ANSWERS + ACKS] = 0;
-        answers[at * ANSWERS + REFUSALS] = 0;
-        answers[at * ANSWERS + OPEN] = 0;
-        lengths[at] = cumulativeLength;
+        int index = (int) next & mask;
+        references[index * REFERENCES_PER_ENTRY] = body;
+        references[index * REFERENCES_PER_ENTRY + 1] = waiter;
+        slotMasks[index * MASKS_PER_ENTRY + ACKS] = 0;
+        slotMasks[index * MASKS_PER_ENTRY + REFUSALS] = 0;
+        slotMasks[index * MASKS_PER_ENTRY + IN_FLIGHT] = 0;
+        lengths[index] = cumulativeLength;
         bytes += body.readableBytes();
         next++;
     }
 
     /** Returns the body of a pending entry. The window keeps ownership. */
     public ByteBuf body(long entryId) {
-        ByteBuf body = (ByteBuf) held[place(entryId) * HELD];
+        ByteBuf body = (ByteBuf) references[indexOf(entryId) * REFERENCES_PER_ENTRY];
         Check.state(body != null, "entry %s is not pending", entryId);
         return body;
     }
@@ -136,23 +136,23 @@ public final class AppendWindow<T> {
 
     /** Returns the slots that have acknowledged a tracked entry, as a bit mask. */
     long acks(long entryId) {
-        return answers[((int) entryId & mask) * ANSWERS + ACKS];
+        return slotMasks[((int) entryId & mask) * MASKS_PER_ENTRY + ACKS];
     }
 
     /** Records that a pending entry was sent to {@code slot}. */
     void sent(long entryId, int slot) {
-        answers[((int) entryId & mask) * ANSWERS + OPEN] |= 1L << slot;
+        slotMasks[((int) entryId & mask) * MASKS_PER_ENTRY + IN_FLIGHT] |= 1L << slot;
     }
 
     /**
      * Estimates the bytes that were sent to {@code slot} and have no response yet, by scanning all tracked entries.
      * Returns a huge value if the backlog reaches back to the oldest entries of a full ring.
      */
-    long openBytes(int slot) {
+    long inFlightBytes(int slot) {
         long open = 0;
-        for (long entry = next - 1; entry > remembered; entry--) {
-            if ((answers[((int) entry & mask) * ANSWERS + OPEN] & 1L << slot) != 0) {
-                if (places() >= PLACES_REMEMBERED_MAX && entry <= remembered + replication.ensemble()) {
+        for (long entry = next - 1; entry > firstTracked; entry--) {
+            if ((slotMasks[((int) entry & mask) * MASKS_PER_ENTRY + IN_FLIGHT] & 1L << slot) != 0) {
+                if (capacity() >= TRACKED_ENTRIES_MAX && entry <= firstTracked + replication.ensemble()) {
                     return Long.MAX_VALUE / 2;
                 }
                 open += length(entry) - length(entry - 1) + OVERHEAD_BYTES;
@@ -162,43 +162,43 @@ public final class AppendWindow<T> {
     }
 
     /** Records that an add to {@code slot} finished without an acknowledgement. */
-    void ended(long entryId, int slot) {
-        if (entryId >= remembered && entryId < next) {
-            answers[((int) entryId & mask) * ANSWERS + OPEN] &= ~(1L << slot);
+    void addFailed(long entryId, int slot) {
+        if (entryId >= firstTracked && entryId < next) {
+            slotMasks[((int) entryId & mask) * MASKS_PER_ENTRY + IN_FLIGHT] &= ~(1L << slot);
         }
     }
 
     /** Records an acknowledgement, unless the entry has been evicted. */
     public void acknowledge(long entryId, int slot) {
-        if (entryId < remembered || entryId >= next) {
+        if (entryId < firstTracked || entryId >= next) {
             return;
         }
         Check.state(replication.holds(slot, entryId), "slot %s is not in the write set of entry %s", slot, entryId);
-        int at = ((int) entryId & mask) * ANSWERS;
-        answers[at + ACKS] |= 1L << slot;
-        answers[at + REFUSALS] &= ~(1L << slot);
-        answers[at + OPEN] &= ~(1L << slot);
+        int index = ((int) entryId & mask) * MASKS_PER_ENTRY;
+        slotMasks[index + ACKS] |= 1L << slot;
+        slotMasks[index + REFUSALS] &= ~(1L << slot);
+        slotMasks[index + IN_FLIGHT] &= ~(1L << slot);
     }
 
     /** Discards a slot's acknowledgement of a pending entry, because its bookie was replaced (R46). */
     public void withdraw(long entryId, int slot) {
-        int at = place(entryId) * ANSWERS;
-        answers[at + ACKS] &= ~(1L << slot);
-        answers[at + REFUSALS] &= ~(1L << slot);
-        answers[at + OPEN] &= ~(1L << slot);
+        int index = indexOf(entryId) * MASKS_PER_ENTRY;
+        slotMasks[index + ACKS] &= ~(1L << slot);
+        slotMasks[index + REFUSALS] &= ~(1L << slot);
+        slotMasks[index + IN_FLIGHT] &= ~(1L << slot);
     }
 
     /**
      * Discards the acknowledgements of all pending entries from the slots in a bit mask, and calls {@code resend} for
      * each affected slot and entry.
      */
-    void withdrawAll(long slots, Copies again) {
+    void withdrawAll(long slots, CopyConsumer resend) {
         for (long entry = first; entry < next; entry++) {
             for (int i = 0; i < replication.writeQuorum(); i++) {
                 int slot = replication.slot(entry, i);
                 if ((slots & 1L << slot) != 0) {
                     withdraw(entry, slot);
-                    again.accept(slot, entry);
+                    resend.accept(slot, entry);
                 }
             }
         }
@@ -206,31 +206,31 @@ public final class AppendWindow<T> {
 
     /** Records that {@code slot} responded BUSY to a pending entry. */
     public void refuse(long entryId, int slot) {
-        answers[place(entryId) * ANSWERS + REFUSALS] |= 1L << slot;
+        slotMasks[indexOf(entryId) * MASKS_PER_ENTRY + REFUSALS] |= 1L << slot;
     }
 
     /** Returns whether {@code slot} responded BUSY to a pending entry, and clears that flag. */
     public boolean takeRefusal(long entryId, int slot) {
-        int at = place(entryId) * ANSWERS + REFUSALS;
-        boolean refused = (answers[at] & 1L << slot) != 0;
-        answers[at] &= ~(1L << slot);
+        int index = indexOf(entryId) * MASKS_PER_ENTRY + REFUSALS;
+        boolean refused = (slotMasks[index] & 1L << slot) != 0;
+        slotMasks[index] &= ~(1L << slot);
         return refused;
     }
 
     /** Returns whether the lowest pending entry has an ack quorum. */
     public boolean headComplete() {
-        return first < next && Long.bitCount(answers[((int) first & mask) * ANSWERS + ACKS]) >= replication.ackQuorum();
+        return first < next && Long.bitCount(slotMasks[((int) first & mask) * MASKS_PER_ENTRY + ACKS]) >= replication.ackQuorum();
     }
 
     /** Removes the lowest pending entry, to confirm or to drop it. Releases its body and returns its waiter. */
     // Only push() stores waiters, so the cast is safe.
     @SuppressWarnings("unchecked")
     public T take() {
-        int at = place(first) * HELD;
+        int index = indexOf(first) * REFERENCES_PER_ENTRY;
         ByteBuf body = body(first);
-        T waiter = (T) held[at + 1];
-        held[at] = null;
-        held[at + 1] = null;
+        T waiter = (T) references[index + 1];
+        references[index] = null;
+        references[index + 1] = null;
         bytes -= body.readableBytes();
         first++;
         body.release();
@@ -242,31 +242,31 @@ public final class AppendWindow<T> {
      * replicas.
      */
     void settle(long slots) {
-        for (long entry = remembered; entry < first; entry++) {
-            int at = ((int) entry & mask) * ANSWERS;
+        for (long entry = firstTracked; entry < first; entry++) {
+            int index = ((int) entry & mask) * MASKS_PER_ENTRY;
             long missing = missing(entry) & slots;
-            long late = missing & answers[at + OPEN];
-            if (late != 0) {
-                laggards.late(entry, late);
+            long stillInFlight = missing & slotMasks[index + IN_FLIGHT];
+            if (stillInFlight != 0) {
+                listener.stillInFlight(entry, stillInFlight);
             }
-            if (missing != late) {
-                laggards.missed(entry, missing & ~late);
+            if (missing != stillInFlight) {
+                listener.missed(entry, missing & ~stillInFlight);
             }
-            answers[at + ACKS] |= missing;
-            answers[at + OPEN] &= ~missing;
+            slotMasks[index + ACKS] |= missing;
+            slotMasks[index + IN_FLIGHT] &= ~missing;
         }
     }
 
-    private void forget(long entry) {
+    private void evict(long entry) {
         long missing = missing(entry);
         if (missing != 0) {
-            laggards.missed(entry, missing);
+            listener.missed(entry, missing);
         }
-        remembered++;
+        firstTracked++;
     }
 
-    private long openLate(long entry) {
-        long open = answers[((int) entry & mask) * ANSWERS + OPEN];
+    private long slotsInFlight(long entry) {
+        long open = slotMasks[((int) entry & mask) * MASKS_PER_ENTRY + IN_FLIGHT];
         return open == 0 ? 0 : open & missing(entry);
     }
 
@@ -282,37 +282,37 @@ public final class AppendWindow<T> {
         return missing & ~acked;
     }
 
-    private int place(long entryId) {
+    private int indexOf(long entryId) {
         Check.state(pending(entryId), "entry %s is not pending: %s to %s are", entryId, first, next - 1);
         return (int) entryId & mask;
     }
 
     private void grow() {
         int old = mask + 1;
-        int places = Math.multiplyExact(old, 2);
-        @Nullable Object[] newHeld = new Object[places * HELD];
-        long[] newAnswers = new long[places * ANSWERS];
-        long[] newLengths = new long[places];
-        for (long entry = remembered; entry < next; entry++) {
+        int capacity = Math.multiplyExact(old, 2);
+        @Nullable Object[] newReferences = new Object[capacity * REFERENCES_PER_ENTRY];
+        long[] newSlotMasks = new long[capacity * MASKS_PER_ENTRY];
+        long[] newLengths = new long[capacity];
+        for (long entry = firstTracked; entry < next; entry++) {
             int from = (int) entry & mask;
-            int to = (int) entry & places - 1;
-            System.arraycopy(held, from * HELD, newHeld, to * HELD, HELD);
-            System.arraycopy(answers, from * ANSWERS, newAnswers, to * ANSWERS, ANSWERS);
+            int to = (int) entry & capacity - 1;
+            System.arraycopy(references, from * REFERENCES_PER_ENTRY, newReferences, to * REFERENCES_PER_ENTRY, REFERENCES_PER_ENTRY);
+            System.arraycopy(slotMasks, from * MASKS_PER_ENTRY, newSlotMasks, to * MASKS_PER_ENTRY, MASKS_PER_ENTRY);
             newLengths[to] = lengths[from];
         }
-        held = newHeld;
-        answers = newAnswers;
+        references = newReferences;
+        slotMasks = newSlotMasks;
         lengths = newLengths;
-        mask = places - 1;
+        mask = capacity - 1;
     }
 
     /** Receives one replica, identified by slot and entry. */
-    interface Copies {
+    interface CopyConsumer {
         void accept(int slot, long entryId);
     }
 
     /** Receives confirmed entries that are stored on fewer bookies than the write quorum. */
-    public interface Laggards {
+    public interface MissingCopyListener {
 
         /** Reports that the slots in a bit mask have not acknowledged a confirmed entry, and never will. */
         void missed(long entryId, long slots);
@@ -321,7 +321,7 @@ public final class AppendWindow<T> {
          * Reports that the slots in a bit mask still have an add of a confirmed entry in flight. The window no longer
          * tracks those responses.
          */
-        default void late(long entryId, long slots) {
+        default void stillInFlight(long entryId, long slots) {
             missed(entryId, slots);
         }
     }

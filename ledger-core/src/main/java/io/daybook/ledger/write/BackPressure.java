@@ -38,7 +38,7 @@ final class BackPressure {
     void admit() {
         for (Waiter next = waiters.peek(); next != null; next = waiters.peek()) {
             if (!next.reserved.isDone()) {
-                if (!progress.roomy() || !progress.reserve(next.bytes)) {
+                if (!progress.hasHeadroom() || !progress.reserve(next.bytes)) {
                     return;
                 }
                 if (!next.reserved.complete(null)) {

@@ -39,14 +39,14 @@ final class DeferredAcks<T> {
     // The waiters of the entries after lastAddAccepted.
     private final ArrayDeque<T> appends = new ArrayDeque<>();
     // For each entry after lastAddAccepted, a bit mask of the slots that have it in memory or on disk.
-    private final TreeMap<Long, Long> holders =
+    private final TreeMap<Long, Long> acceptedBy =
             new TreeMap<>();
     // Pending force() calls, in entry order.
     private final ArrayDeque<Force<T>> forces = new ArrayDeque<>();
     private long lastAddAccepted = -1;
     // The highest entry id for which a force was requested.
-    private long wanted = -1;
-    private boolean closesAtOnce;
+    private long forceTarget = -1;
+    private boolean closeImmediately;
 
     /** The adds that one bookie has accepted but not synced during its tenure of a slot. */
     private static final class Slot {
@@ -59,7 +59,7 @@ final class DeferredAcks<T> {
         private long lowestAccepted = Long.MAX_VALUE;
         // Entries covered by the force in flight.
         private List<Long> forcing = List.of();
-        private boolean forceOpen;
+        private boolean forceInFlight;
         private boolean failed;
 
         Slot(BookieId bookie, int tenure) {
@@ -103,11 +103,11 @@ final class DeferredAcks<T> {
         this.ackQuorum = protocol.metadata().replication().ackQuorum();
         this.slots = new Slot[protocol.ensemble().size()];
         for (int slot = 0; slot < slots.length; slot++) {
-            slots[slot] = holder(slot);
+            slots[slot] = newSlot(slot);
         }
     }
 
-    private Slot holder(int slot) {
+    private Slot newSlot(int slot) {
         return new Slot(protocol.ensemble().member(slot), protocol.ensemble().tenure(slot));
     }
 
@@ -125,24 +125,24 @@ final class DeferredAcks<T> {
 
     /** Handles a successful add response, which means that {@code bookie} has the entry at least in memory. */
     void onAccepted(BookieId bookie, int slot, int tenure, long entry, int connection) {
-        Slot at = slots[slot];
-        if (protocol.mode() == Mode.DEAD || at.failed || at.tenure != tenure) {
-            lost(bookie, slot, tenure, List.of(entry), "was not asked to sync the entries it had accepted");
+        Slot state = slots[slot];
+        if (protocol.mode() == Mode.DEAD || state.failed || state.tenure != tenure) {
+            reportFailed(bookie, slot, tenure, List.of(entry), "was not asked to sync the entries it had accepted");
             return;
         }
         protocol.busy.accepted(slot);
-        boolean unsynced = !at.accepted.isEmpty() || !at.forcing.isEmpty();
-        at.accepted.add(entry);
-        at.lowestAccepted = Math.min(at.lowestAccepted, entry);
-        if (unsynced && at.connection != connection) {
-            drop(slot, "lost its connection before the entries it had accepted were synced");
+        boolean unsynced = !state.accepted.isEmpty() || !state.forcing.isEmpty();
+        state.accepted.add(entry);
+        state.lowestAccepted = Math.min(state.lowestAccepted, entry);
+        if (unsynced && state.connection != connection) {
+            discardUnsynced(slot, "lost its connection before the entries it had accepted were synced");
             return;
         }
-        at.connection = connection;
+        state.connection = connection;
         if (entry > lastAddAccepted) {
-            holders.merge(entry, 1L << slot, (before, more) -> before | more);
+            acceptedBy.merge(entry, 1L << slot, (before, more) -> before | more);
         }
-        ask(slot);
+        maybeSendForce(slot);
     }
 
     /** Forces all entries accepted so far, and notifies {@code waiter} when they are confirmed (R108). */
@@ -166,7 +166,7 @@ final class DeferredAcks<T> {
 
     /** Forces all entries accepted so far, without a waiter. */
     void force() {
-        want(lastAddAccepted());
+        forceUpTo(lastAddAccepted());
     }
 
     /**
@@ -174,22 +174,22 @@ final class DeferredAcks<T> {
      *
      * @param requestError why no response arrived, or null if one did
      */
-    void onForceReply(int slot, int tenure, Status status, @Nullable String unanswered) {
-        Slot at = slots[slot];
-        if (at.tenure != tenure) {
+    void onForceReply(int slot, int tenure, Status status, @Nullable String requestError) {
+        Slot state = slots[slot];
+        if (state.tenure != tenure) {
             // The bookie was replaced, and its accepted entries were already discarded.
             return;
         }
-        at.forceOpen = false;
-        if (unanswered == null && status == Status.OK) {
-            List<Long> synced = at.forcing;
-            at.forcing = List.of();
-            protocol.onAddReplies(at.bookie, slot, tenure, ids(synced), 0, synced.size(), Status.OK, null);
-            ask(slot);
+        state.forceInFlight = false;
+        if (requestError == null && status == Status.OK) {
+            List<Long> synced = state.forcing;
+            state.forcing = List.of();
+            protocol.onAddReplies(state.bookie, slot, tenure, ids(synced), 0, synced.size(), Status.OK, null);
+            maybeSendForce(slot);
         } else {
-            drop(
+            discardUnsynced(
                     slot,
-                    "did not sync the entries it had accepted: " + (unanswered != null ? unanswered : "responded with " + status));
+                    "did not sync the entries it had accepted: " + (requestError != null ? requestError : "responded with " + status));
         }
     }
 
@@ -198,9 +198,9 @@ final class DeferredAcks<T> {
      *
      * @param immediately whether to wait only for the accepted entries instead of all submitted ones
      */
-    void close(boolean atOnce) {
-        closesAtOnce |= atOnce;
-        want(Long.MAX_VALUE);
+    void close(boolean immediately) {
+        closeImmediately |= immediately;
+        forceUpTo(Long.MAX_VALUE);
         protocol.close();
     }
 
@@ -208,7 +208,7 @@ final class DeferredAcks<T> {
      * Returns whether {@code next} would close the ledger before an accepted entry. Such metadata must not be written
      * (R110).
      */
-    boolean cutsOff(LedgerMetadata next) {
+    boolean truncatesAccepted(LedgerMetadata next) {
         return next.closed() && next.lastEntry() < lastAddAccepted();
     }
 
@@ -218,15 +218,15 @@ final class DeferredAcks<T> {
             boolean replaced = slots[slot].tenure != protocol.ensemble().tenure(slot);
             if (replaced || protocol.failed(slot) && !slots[slot].failed) {
                 slots[slot].failed = true;
-                drop(slot, "failed before syncing the entries it had accepted");
+                discardUnsynced(slot, "failed before syncing the entries it had accepted");
             }
             if (replaced) {
-                slots[slot] = holder(slot);
+                slots[slot] = newSlot(slot);
             }
             if (protocol.mode() == Mode.DEAD && !slots[slot].accepted.isEmpty()) {
                 // No further force will be sent.
-                Slot at = slots[slot];
-                lost(at.bookie, slot, at.tenure, at.takeAccepted(), "was not asked to sync the entries it had accepted");
+                Slot state = slots[slot];
+                reportFailed(state.bookie, slot, state.tenure, state.takeAccepted(), "was not asked to sync the entries it had accepted");
             }
         }
         while (lastAddAccepted < protocol.lastAddConfirmed()) {
@@ -234,18 +234,18 @@ final class DeferredAcks<T> {
             nextAccepted();
         }
         while (protocol.mode() == Mode.RUN
-                && Long.bitCount(holders.getOrDefault(lastAddAccepted + 1, 0L)) >= ackQuorum) {
+                && Long.bitCount(acceptedBy.getOrDefault(lastAddAccepted + 1, 0L)) >= ackQuorum) {
             T append = nextAccepted();
             effects.accepted(append, lastAddAccepted);
         }
-        tellForces();
-        if (closesAtOnce && lastAddAccepted() == protocol.lastAddConfirmed()) {
-            closesAtOnce = false;
+        completeForces();
+        if (closeImmediately && lastAddAccepted() == protocol.lastAddConfirmed()) {
+            closeImmediately = false;
             protocol.closeNow();
         }
     }
 
-    private void tellForces() {
+    private void completeForces() {
         WriterFailure failure = protocol.failure();
         long confirmed = protocol.lastAddConfirmed();
         for (Force<T> next = forces.peek();
@@ -262,16 +262,16 @@ final class DeferredAcks<T> {
 
     /** Advances {@link #lastAddAccepted} by one, and returns the waiter of that entry. */
     private T nextAccepted() {
-        holders.remove(++lastAddAccepted);
+        acceptedBy.remove(++lastAddAccepted);
         return appends.remove();
     }
 
-    private void want(long entry) {
-        if (entry > wanted) {
+    private void forceUpTo(long entry) {
+        if (entry > forceTarget) {
             // Lower entries that are accepted later are forced when their acknowledgements arrive.
-            wanted = entry;
+            forceTarget = entry;
             for (int slot = 0; slot < slots.length; slot++) {
-                ask(slot);
+                maybeSendForce(slot);
             }
         }
     }
@@ -279,27 +279,27 @@ final class DeferredAcks<T> {
     /**
      * Sends a force to {@code slot} if none is in flight and the slot has unsynced entries for which one was requested.
      */
-    private void ask(int slot) {
-        Slot at = slots[slot];
-        if (!at.forceOpen && at.lowestAccepted <= wanted && !at.accepted.isEmpty()) {
-            at.forceOpen = true;
-            at.forcing = at.takeAccepted();
-            effects.force(at.bookie, slot, at.tenure, at.connection);
+    private void maybeSendForce(int slot) {
+        Slot state = slots[slot];
+        if (!state.forceInFlight && state.lowestAccepted <= forceTarget && !state.accepted.isEmpty()) {
+            state.forceInFlight = true;
+            state.forcing = state.takeAccepted();
+            effects.force(state.bookie, slot, state.tenure, state.connection);
         }
     }
 
     /** Discards the entries that the bookie in {@code slot} has accepted but not synced (R107). */
-    private void drop(int slot, String why) {
-        Slot at = slots[slot];
-        List<Long> unsynced = new ArrayList<>(at.forcing);
-        unsynced.addAll(at.takeAccepted());
-        at.forcing = List.of();
-        holders.replaceAll((entry, bits) -> bits & ~(1L << slot));
-        lost(at.bookie, slot, at.tenure, unsynced, why);
+    private void discardUnsynced(int slot, String why) {
+        Slot state = slots[slot];
+        List<Long> unsynced = new ArrayList<>(state.forcing);
+        unsynced.addAll(state.takeAccepted());
+        state.forcing = List.of();
+        acceptedBy.replaceAll((entry, bits) -> bits & ~(1L << slot));
+        reportFailed(state.bookie, slot, state.tenure, unsynced, why);
     }
 
     /** Reports adds to the protocol as failed. That also fails the slot if {@code bookie} still holds it. */
-    private void lost(BookieId bookie, int slot, int tenure, List<Long> entries, String why) {
+    private void reportFailed(BookieId bookie, int slot, int tenure, List<Long> entries, String why) {
         protocol.onAddReplies(bookie, slot, tenure, ids(entries), 0, entries.size(), Status.UNKNOWN_STATE, why);
     }
 

@@ -30,8 +30,8 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     private final DeferredAcks<Promise<Long>> acks = new DeferredAcks<>(protocol, this);
     private volatile long accepted = -1;
 
-    DeferredSyncWriter(NewLedger made, ClientLoop home) {
-        super(made, home);
+    DeferredSyncWriter(NewLedger created, ClientLoop clientLoop) {
+        super(created, clientLoop);
     }
 
     @Override
@@ -55,13 +55,13 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
         var add = new Request.Add(Tag.V2, ledger.value(), entry, masterKey, body.retainedDuplicate(), false, true);
         Futures.whenDone(
-                home.bookies().callTraced(bookie, add, Response.Add.class, addTimeout), loop, (traced, failure) -> {
+                clientLoop.bookies().callTraced(bookie, add, Response.Add.class, addTimeout), loop, (traced, failure) -> {
                     Status status = traced == null
                             ? Status.UNKNOWN_STATE
                             : traced.answer().status();
                     if (traced != null && status == Status.OK) {
-                        Runnable tell = () -> acks.onAccepted(bookie, slot, tenure, entry, traced.connection());
-                        event(() -> hangUps.onAnswer(bookie, slot, tenure, entry, null, tell));
+                        Runnable report = () -> acks.onAccepted(bookie, slot, tenure, entry, traced.connection());
+                        event(() -> oversizedEntries.onAddResult(bookie, slot, tenure, entry, null, report));
                     } else {
                         onAdds(bookie, slot, tenure, new long[] {entry}, 0, 1, status, unreachable(failure));
                     }
@@ -77,26 +77,26 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     @Override
     public void force(BookieId bookie, int slot, int tenure, int connection) {
         Futures.whenDone(
-                home.bookies().force(bookie, ledger.value(), connection, addTimeout),
+                clientLoop.bookies().force(bookie, ledger.value(), connection, addTimeout),
                 loop,
-                (answer, failure) -> event(() -> acks.onForceReply(
+                (response, failure) -> event(() -> acks.onForceReply(
                         slot,
                         tenure,
-                        answer == null ? Status.UNKNOWN_STATE : answer.status(),
+                        response == null ? Status.UNKNOWN_STATE : response.status(),
                         failure == null ? null : String.valueOf(failure.getMessage()))));
     }
 
     @Override
     public CompletableFuture<Long> force() {
         Promise<Long> forced = ClientPromise.of(loop);
-        Runnable ask = () -> {
-            takeHanded();
+        Runnable request = () -> {
+            drainQueued();
             event(() -> acks.force(forced));
         };
         if (loop.inLoop()) {
-            ask.run();
-        } else if (!wake(ask)) {
-            return CompletableFuture.failedFuture(loopGone(Outcome.UNKNOWN));
+            request.run();
+        } else if (!tryExecute(request)) {
+            return CompletableFuture.failedFuture(loopStoppedFailure(Outcome.UNKNOWN));
         }
         return forced;
     }
@@ -135,7 +135,7 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
 
     @Override
     boolean idle() {
-        return super.idle() || acks.lastAddAccepted() == protocol.nextEntry() - 1 && progress.handed() == 0;
+        return super.idle() || acks.lastAddAccepted() == protocol.nextEntry() - 1 && progress.queued() == 0;
     }
 
     /**
@@ -149,16 +149,16 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     }
 
     @Override
-    void seal(boolean atOnce) {
-        acks.close(atOnce);
+    void closeLedger(boolean immediately) {
+        acks.close(immediately);
     }
 
     @Override
     public void compareAndSet(LedgerMetadata next, int version) {
-        if (acks.cutsOff(next)) {
+        if (acks.truncatesAccepted(next)) {
             // The protocol is closing the ledger because of too many ensemble changes.
-            wake(() -> event(() -> protocol.abandon(WriterFailure.tooManyChangesToSeal(
-                    ledger, protocol.lastAddConfirmed(), home.config().ensembleChangesMax()))));
+            tryExecute(() -> event(() -> protocol.abandon(WriterFailure.tooManyChangesToSeal(
+                    ledger, protocol.lastAddConfirmed(), clientLoop.config().ensembleChangesMax()))));
         } else {
             super.compareAndSet(next, version);
         }

@@ -19,7 +19,7 @@ public final class EnsembleChange {
      * If not all failed slots can be replaced, subsets of at most this many are tried. The rest wait for the next
      * change.
      */
-    private static final int PART_SLOTS_MAX = 8;
+    private static final int SUBSET_SLOTS_MAX = 8;
 
     private final Ensemble ensemble;
     // The failure reason of each failed slot.
@@ -80,16 +80,16 @@ public final class EnsembleChange {
         if (all.complete()) {
             return new Plan(Verdict.CHANGE, replaced(slots, all), all);
         }
-        int candidates = Math.min(slots.size(), PART_SLOTS_MAX);
+        int candidates = Math.min(slots.size(), SUBSET_SLOTS_MAX);
         for (int size = Math.min(slots.size() - 1, candidates); size > 0; size--) {
             for (int mask = 1; mask < 1 << candidates; mask++) { if (Integer.bitCount(mask) != size) {
                     continue;
                 }
-                List<Integer> some = part(slots, mask);
-                if (ensemble.keepsAckQuorum(failed & ~bits(some))) {
-                    Choice choice = picker.pick(ensemble.members(), some);
+                List<Integer> subset = subsetOf(slots, mask);
+                if (ensemble.keepsAckQuorum(failed & ~bits(subset))) {
+                    Choice choice = picker.pick(ensemble.members(), subset);
                     if (choice.complete()) {
-                        return new Plan(Verdict.CHANGE, replaced(some, choice), all);
+                        return new Plan(Verdict.CHANGE, replaced(subset, choice), all);
                     }
                 }
             }
@@ -98,14 +98,14 @@ public final class EnsembleChange {
         return new Plan(verdict, ensemble.members(), all);
     }
 
-    private static List<Integer> part(List<Integer> slots, int chosen) {
-        List<Integer> some = new ArrayList<>();
-        for (int i = 0; i < PART_SLOTS_MAX; i++) {
+    private static List<Integer> subsetOf(List<Integer> slots, int chosen) {
+        List<Integer> subset = new ArrayList<>();
+        for (int i = 0; i < SUBSET_SLOTS_MAX; i++) {
             if ((chosen & 1 << i) != 0) {
-                some.add(slots.get(i));
+                subset.add(slots.get(i));
             }
         }
-        return some;
+        return subset;
     }
 
     private static long bits(List<Integer> slots) {
@@ -132,12 +132,12 @@ public final class EnsembleChange {
     }
 
     /** Returns a bit mask of the failed slots whose bookies have returned. */
-    long back(Predicate<BookieId> isBack) {
-        long back = 0;
+    long returnedSlots(Predicate<BookieId> hasReturned) {
+        long returnedSlots = 0;
         for (int slot : failedSlots()) {
-            back |= isBack.test(ensemble.member(slot)) ? 1L << slot : 0;
+            returnedSlots |= hasReturned.test(ensemble.member(slot)) ? 1L << slot : 0;
         }
-        return back;
+        return returnedSlots;
     }
 
     /** Gives the failed slots in a bit mask back to their bookies, with new tenures. */
@@ -147,15 +147,15 @@ public final class EnsembleChange {
     }
 
     /** Describes the bookies of all failed slots and their failure reasons, for messages. */
-    public String explained() {
-        return explained(failed);
+    public String describe() {
+        return describe(failed);
     }
 
     /** Describes the bookies of the failed slots in a bit mask and their failure reasons, for messages. */
-    String explained(long some) {
+    String describe(long subset) {
         StringBuilder text = new StringBuilder();
         for (int slot : failedSlots()) {
-            if ((some & 1L << slot) == 0) {
+            if ((subset & 1L << slot) == 0) {
                 continue;
             }
             text.append(text.isEmpty() ? "" : ", ")

@@ -31,17 +31,17 @@ final class ExplicitIdWriter implements LedgerWriter {
     private final long entriesMax;
     private final long bytesMax;
     // This field and the next are confined to the loop.
-    private final TreeMap<Long, Held> held = new TreeMap<>();
-    private long heldBytes;
+    private final TreeMap<Long, BufferedAppend> buffered = new TreeMap<>();
+    private long bufferedBytes;
 
     /** A buffered append, which owns {@code payload}. */
-    private record Held(ByteBuf payload, int bytes, Promise<Long> promise) {}
+    private record BufferedAppend(ByteBuf payload, int bytes, Promise<Long> promise) {}
 
     ExplicitIdWriter(QuorumWriter writer, ClientSettings config) {
         this.writer = writer;
         this.entriesMax = config.windowEntries();
         this.bytesMax = config.windowSize().bytes();
-        Futures.whenDone(writer.ended(), writer.loop(), (ended, loopEnded) -> failHeld());
+        Futures.whenDone(writer.ended(), writer.loop(), (ended, loopEnded) -> failBuffered());
     }
 
     @Override
@@ -68,36 +68,36 @@ final class ExplicitIdWriter implements LedgerWriter {
             return CompletableFuture.failedFuture(refusal);
         }
         Promise<Long> promise = ClientPromise.of(loop());
-        Held append = new Held(payload, bytes, promise);
+        BufferedAppend append = new BufferedAppend(payload, bytes, promise);
         if (loop().inLoop()) {
-            take(entryId, append);
-        } else if (!writer.wake(() -> take(entryId, append))) {
+            accept(entryId, append);
+        } else if (!writer.tryExecute(() -> accept(entryId, append))) {
             payload.release();
-            return CompletableFuture.failedFuture(writer.loopGone(Outcome.NOT_APPLIED));
+            return CompletableFuture.failedFuture(writer.loopStoppedFailure(Outcome.NOT_APPLIED));
         }
         return promise;
     }
 
-    private void take(long entryId, Held append) {
+    private void accept(long entryId, BufferedAppend append) {
         writer.progress.release(append.bytes);
         long next = writer.protocol.nextEntry();
         if (entryId == next || !writer.protocol.accepts()) {
             writer.push(append.payload, append.bytes, append.promise);
-            for (Held above = held.remove(++next); above != null; above = held.remove(++next)) {
-                heldBytes -= above.bytes;
+            for (BufferedAppend above = buffered.remove(++next); above != null; above = buffered.remove(++next)) {
+                bufferedBytes -= above.bytes;
                 writer.push(above.payload, above.bytes, above.promise);
             }
         } else {
-            hold(entryId, next, append);
+            buffer(entryId, next, append);
         }
         writer.afterEvent();
     }
 
-    private void hold(long entryId, long next, Held append) {
+    private void buffer(long entryId, long next, BufferedAppend append) {
         LedgerException refusal = refusal(entryId, next, append.bytes);
         if (refusal == null) {
-            held.put(entryId, append);
-            heldBytes += append.bytes;
+            buffered.put(entryId, append);
+            bufferedBytes += append.bytes;
         } else {
             append.payload.release();
             append.promise.completeExceptionally(refusal);
@@ -105,22 +105,22 @@ final class ExplicitIdWriter implements LedgerWriter {
     }
 
     private @Nullable LedgerException refusal(long entryId, long next, int bytes) {
-        if (entryId < next || held.containsKey(entryId)) {
+        if (entryId < next || buffered.containsKey(entryId)) {
             return new LedgerException.DuplicateEntry(
                     "entry %d of ledger %s was already appended; each id can be used only once".formatted(entryId, ledger()));
         }
-        if (held.size() >= entriesMax || heldBytes + bytes > bytesMax) {
+        if (buffered.size() >= entriesMax || bufferedBytes + bytes > bytesMax) {
             return new LedgerException.WindowFull(
                     "entry %d of ledger %s would wait for entry %d, but %d entries of %d bytes are already waiting; append entry %d first"
-                            .formatted(entryId, ledger(), next, held.size(), heldBytes, next));
+                            .formatted(entryId, ledger(), next, buffered.size(), bufferedBytes, next));
         }
         return null;
     }
 
     /** Fails all buffered appends, because the missing entry can no longer arrive. */
-    private void failHeld() {
-        while (!held.isEmpty()) {
-            Map.Entry<Long, Held> lowest = held.pollFirstEntry();
+    private void failBuffered() {
+        while (!buffered.isEmpty()) {
+            Map.Entry<Long, BufferedAppend> lowest = buffered.pollFirstEntry();
             lowest.getValue().payload.release();
             lowest.getValue()
                     .promise
@@ -190,18 +190,18 @@ final class ExplicitIdWriter implements LedgerWriter {
 
     @Override
     public CompletableFuture<LedgerMetadata> close() {
-        return failingHeld(writer.close());
+        return failBufferedOnClose(writer.close());
     }
 
     @Override
     public CompletableFuture<LedgerMetadata> closeNow() {
-        return failingHeld(writer.closeNow());
+        return failBufferedOnClose(writer.closeNow());
     }
 
     /** Fails the buffered appends without waiting for the close to finish, because no gap can be filled any more. */
-    private CompletableFuture<LedgerMetadata> failingHeld(CompletableFuture<LedgerMetadata> closed) {
+    private CompletableFuture<LedgerMetadata> failBufferedOnClose(CompletableFuture<LedgerMetadata> closed) {
         // If the loop has stopped, the writer has ended and the appends have already failed.
-        writer.wake(this::failHeld);
+        writer.tryExecute(this::failBuffered);
         return closed;
     }
 

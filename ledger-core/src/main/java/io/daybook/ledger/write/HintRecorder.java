@@ -24,7 +24,7 @@ final class HintRecorder {
     private final LedgerId ledger;
     private final RepairHintStore store;
     private final Loop loop;
-    private final BooleanSupplier leaving;
+    private final BooleanSupplier clientClosing;
 
     private List<RepairHint> latest = List.of();
     private List<RepairHint> recorded = List.of();
@@ -38,11 +38,11 @@ final class HintRecorder {
      * @param clientClosing whether the client is being closed. A failed write is then logged at INFO only, because the
      *     store may already be closed and the unacknowledged replicas most likely exist.
      */
-    HintRecorder(LedgerId ledger, RepairHintStore store, Loop loop, BooleanSupplier leaving) {
+    HintRecorder(LedgerId ledger, RepairHintStore store, Loop loop, BooleanSupplier clientClosing) {
         this.ledger = ledger;
         this.store = store;
         this.loop = loop;
-        this.leaving = leaving;
+        this.clientClosing = clientClosing;
         this.written = loop.promise();
         // There is nothing to write yet.
         written.complete(true);
@@ -80,7 +80,7 @@ final class HintRecorder {
         Futures.whenDone(store.add(ledger, latest, loop), loop, (done, failure) -> {
             lastWriteFailed = failure != null;
             if (failure != null) {
-                LOG.atLevel(leaving.getAsBoolean() ? Level.INFO : Level.WARN)
+                LOG.atLevel(clientClosing.getAsBoolean() ? Level.INFO : Level.WARN)
                         .log(
                                 "ledger={} {} entry ranges may be under-replicated, the first is {}; storing the repair hints failed: {}",
                                 ledger,

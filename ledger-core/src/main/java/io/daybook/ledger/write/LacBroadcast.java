@@ -12,7 +12,7 @@ import io.netty.buffer.ByteBuf;
 
 /** Sends an explicit LAC to a ledger's bookies, for when no later entry carries it. Confined to the writer's loop. */
 record LacBroadcast(
-        LedgerId ledger, AppendProtocol<?> protocol, EntryDigest digest, byte[] masterKey, ClientLoop home) {
+        LedgerId ledger, AppendProtocol<?> protocol, EntryDigest digest, byte[] masterKey, ClientLoop clientLoop) {
 
     /** Sends {@code entry} as the LAC to every bookie of the ensemble that has not failed. */
     void send(long entry) {
@@ -23,14 +23,14 @@ record LacBroadcast(
                         new Request.WriteLac(Tag.V2, ledger.value(), entry, masterKey, packet.retainedDuplicate());
                 // A failure is ignored, because the next entry or announcement carries the LAC again.
                 Futures.whenDone(
-                        home.bookies()
+                        clientLoop.bookies()
                                 .call(
                                         protocol.ensemble().member(slot),
                                         request,
                                         Response.WriteLac.class,
-                                        home.config().addTimeout()),
-                        home.loop(),
-                        (answer, failure) -> {});
+                                        clientLoop.config().addTimeout()),
+                        clientLoop.loop(),
+                        (response, failure) -> {});
             }
         }
         packet.release();

@@ -18,23 +18,23 @@ import java.util.function.ToLongFunction;
  * window. Not thread-safe.
  */
 final class LagWatch {
-    private static final int LOOKS_PER_BUDGET = 16;
+    private static final int CHECKS_PER_BUDGET = 16;
 
     private final long budgetBytes;
     private final int ackQuorum;
-    private final boolean possible;
-    private long unseenBytes;
+    private final boolean lagPossible;
+    private long bytesSinceCheck;
 
     LagWatch(Replication replication, long budgetBytes) {
         this.budgetBytes = budgetBytes;
         this.ackQuorum = replication.ackQuorum();
-        this.possible = replication.ackQuorum() < replication.writeQuorum();
+        this.lagPossible = replication.ackQuorum() < replication.writeQuorum();
     }
 
     /** Counts bytes that were sent, and returns whether the next check is due. */
     boolean due(int bytes) {
-        unseenBytes += bytes;
-        return possible && unseenBytes >= budgetBytes / LOOKS_PER_BUDGET;
+        bytesSinceCheck += bytes;
+        return lagPossible && bytesSinceCheck >= budgetBytes / CHECKS_PER_BUDGET;
     }
 
     /**
@@ -44,25 +44,25 @@ final class LagWatch {
      * @param totalBytes the bytes in flight to a bookie for all ledgers
      * @param ownBytes the bytes in flight for this ledger; expensive, so only used if the totals exceed the budget
      */
-    int laggard(Ensemble ensemble, long failed, ToLongFunction<BookieId> openBytes, ToLongFunction<BookieId> ownBytes) {
-        unseenBytes = 0;
-        return furthestBehind(ensemble, failed, openBytes) < 0 ? -1 : furthestBehind(ensemble, failed, ownBytes);
+    int laggard(Ensemble ensemble, long failed, ToLongFunction<BookieId> totalBytes, ToLongFunction<BookieId> ownBytes) {
+        bytesSinceCheck = 0;
+        return furthestBehind(ensemble, failed, totalBytes) < 0 ? -1 : furthestBehind(ensemble, failed, ownBytes);
     }
 
-    private int furthestBehind(Ensemble ensemble, long failed, ToLongFunction<BookieId> openBytes) {
-        long[] open = new long[ensemble.size()];
+    private int furthestBehind(Ensemble ensemble, long failed, ToLongFunction<BookieId> totalBytes) {
+        long[] inFlight = new long[ensemble.size()];
         long worst = -1;
         int slot = -1;
-        for (int i = 0; i < open.length; i++) {
-            boolean out = (failed & 1L << i) != 0;
-            open[i] = out ? Long.MAX_VALUE : openBytes.applyAsLong(ensemble.member(i));
-            if (!out && open[i] > worst) {
-                worst = open[i];
+        for (int i = 0; i < inFlight.length; i++) {
+            boolean isFailed = (failed & 1L << i) != 0;
+            inFlight[i] = isFailed ? Long.MAX_VALUE : totalBytes.applyAsLong(ensemble.member(i));
+            if (!isFailed && inFlight[i] > worst) {
+                worst = inFlight[i];
                 slot = i;
             }
         }
-        Arrays.sort(open);
-        long pace = open[ackQuorum - 1];
-        return slot >= 0 && worst - pace > budgetBytes ? slot : -1;
+        Arrays.sort(inFlight);
+        long quorumBytes = inFlight[ackQuorum - 1];
+        return slot >= 0 && worst - quorumBytes > budgetBytes ? slot : -1;
     }
 }

@@ -45,7 +45,7 @@ final class MemberWatch {
     private final Listener listener;
 
     /** Failed members that were seen unregistered. */
-    private final Set<BookieId> away = new TreeSet<>();
+    private final Set<BookieId> seenUnregistered = new TreeSet<>();
 
     /** The incarnation of each member when the last fragment began. */
     private final Map<BookieId, String> incarnations = new TreeMap<>();
@@ -70,7 +70,7 @@ final class MemberWatch {
             if (registered != null) {
                 incarnations.putIfAbsent(member, incarnation(registered));
             } else if (hasFailed(member)) {
-                away.add(member);
+                seenUnregistered.add(member);
             }
         }
         awaitMissing();
@@ -92,10 +92,10 @@ final class MemberWatch {
     /** Whether a failed member has left the registry since it failed and is registered again. True only once. */
     boolean returned(BookieId bookie) {
         if (membership.get().find(bookie) == null) {
-            away.add(bookie);
+            seenUnregistered.add(bookie);
             return false;
         }
-        return away.remove(bookie);
+        return seenUnregistered.remove(bookie);
     }
 
     private void awaitMissing() {

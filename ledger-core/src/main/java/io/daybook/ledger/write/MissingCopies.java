@@ -23,14 +23,14 @@ import java.util.function.Supplier;
  * oldest hint. An add in flight costs one bit here; its bytes are held by the connection, within the bookie's budget.
  * Not thread-safe.
  */
-final class MissingCopies implements AppendWindow.Laggards {
+final class MissingCopies implements AppendWindow.MissingCopyListener {
     private static final int HINTS_MAX = 256;
 
     private final Ensemble ensemble;
-    private final Supplier<LedgerMetadata> record;
+    private final Supplier<LedgerMetadata> metadata;
     private final ArrayDeque<RepairHint> hints = new ArrayDeque<>();
     // At most one element per replaced bookie.
-    private final ArrayDeque<OpenAdds> open = new ArrayDeque<>();
+    private final ArrayDeque<InFlightAdds> inFlight = new ArrayDeque<>();
     // Whether the ledger was deleted.
     private boolean deleted;
 
@@ -39,57 +39,57 @@ final class MissingCopies implements AppendWindow.Laggards {
      *
      * @param metadata supplies the ledger's last committed metadata
      */
-    MissingCopies(Ensemble ensemble, Supplier<LedgerMetadata> record) {
+    MissingCopies(Ensemble ensemble, Supplier<LedgerMetadata> metadata) {
         this.ensemble = ensemble;
-        this.record = record;
+        this.metadata = metadata;
     }
 
     @Override
     public void missed(long entry, long slots) {
-        Fragment fragment = record.get().fragmentOf(entry);
+        Fragment fragment = metadata.get().fragmentOf(entry);
         for (int slot = 0; slot < ensemble.size() && !deleted; slot++) {
             if ((slots & 1L << slot) != 0) {
-                note(fragment.firstEntry(), slot, fragment.bookies().get(slot), entry);
+                recordMissing(fragment.firstEntry(), slot, fragment.bookies().get(slot), entry);
             }
         }
     }
 
     @Override
-    public void late(long entry, long slots) {
-        Fragment fragment = record.get().fragmentOf(entry);
+    public void stillInFlight(long entry, long slots) {
+        Fragment fragment = metadata.get().fragmentOf(entry);
         for (int slot = 0; slot < ensemble.size() && !deleted; slot++) {
             if ((slots & 1L << slot) != 0) {
-                expect(fragment, slot, ensemble.tenure(slot), entry);
+                track(fragment, slot, ensemble.tenure(slot), entry);
             }
         }
     }
 
     /** Starts tracking an add that is in flight. Entries must be passed in ascending order. */
-    private void expect(Fragment fragment, int slot, int tenure, long entry) {
-        OpenAdds adds = null;
-        for (OpenAdds each : open) {
+    private void track(Fragment fragment, int slot, int tenure, long entry) {
+        InFlightAdds adds = null;
+        for (InFlightAdds each : inFlight) {
             if (each.slot == slot && each.tenure == tenure && each.fragment == fragment.firstEntry()) {
                 adds = each;
             }
         }
         if (adds == null) {
-            adds = new OpenAdds(
+            adds = new InFlightAdds(
                     fragment.firstEntry(), slot, tenure, fragment.bookies().get(slot), entry, new BitSet());
-            open.addLast(adds);
+            inFlight.addLast(adds);
         }
         adds.entries.set(Math.toIntExact(entry - adds.base));
     }
 
     /** Records the result of an add that the window no longer tracks. */
-    void ended(int slot, int tenure, long entry, boolean stored) {
-        for (Iterator<OpenAdds> all = open.iterator(); all.hasNext(); ) {
-            OpenAdds adds = all.next();
-            long place = entry - adds.base;
-            if (adds.slot == slot && adds.tenure == tenure && place >= 0 && place < adds.entries.length()) {
-                if (adds.entries.get((int) place) && !stored) {
-                    note(adds.fragment, slot, adds.bookie, entry);
+    void onAddResult(int slot, int tenure, long entry, boolean stored) {
+        for (Iterator<InFlightAdds> all = inFlight.iterator(); all.hasNext(); ) {
+            InFlightAdds adds = all.next();
+            long offset = entry - adds.base;
+            if (adds.slot == slot && adds.tenure == tenure && offset >= 0 && offset < adds.entries.length()) {
+                if (adds.entries.get((int) offset) && !stored) {
+                    recordMissing(adds.fragment, slot, adds.bookie, entry);
                 }
-                adds.entries.clear((int) place);
+                adds.entries.clear((int) offset);
                 if (adds.entries.isEmpty()) {
                     all.remove();
                 }
@@ -99,21 +99,21 @@ final class MissingCopies implements AppendWindow.Laggards {
 
     /** Returns whether no tracked add is in flight. */
     boolean settled() {
-        return open.isEmpty();
+        return inFlight.isEmpty();
     }
 
     /** Stops waiting for the adds in flight, and records their replicas as missing. */
-    void giveUp() {
-        for (OpenAdds adds : open) {
-            adds.entries.stream().forEach(place -> note(adds.fragment, adds.slot, adds.bookie, adds.base + place));
+    void markInFlightMissing() {
+        for (InFlightAdds adds : inFlight) {
+            adds.entries.stream().forEach(offset -> recordMissing(adds.fragment, adds.slot, adds.bookie, adds.base + offset));
         }
-        open.clear();
+        inFlight.clear();
     }
 
     /** Discards all state, because the ledger was deleted and needs no repair. */
-    void forget() {
+    void onLedgerDeleted() {
         deleted = true;
-        open.clear();
+        inFlight.clear();
         hints.clear();
     }
 
@@ -122,7 +122,7 @@ final class MissingCopies implements AppendWindow.Laggards {
     }
 
     /** Records one missing replica. The entries of a slot must be passed in ascending order. */
-    private void note(long fragment, int slot, BookieId bookie, long entry) {
+    private void recordMissing(long fragment, int slot, BookieId bookie, long entry) {
         RepairHint newest = null;
         for (RepairHint hint : hints) {
             if (hint.fragment() == fragment
@@ -150,5 +150,5 @@ final class MissingCopies implements AppendWindow.Laggards {
      * The adds in flight for one tenure and fragment. Bit {@code i} of {@code entries} stands for entry
      * {@code base + i}.
      */
-    private record OpenAdds(long fragment, int slot, int tenure, BookieId bookie, long base, BitSet entries) {}
+    private record InFlightAdds(long fragment, int slot, int tenure, BookieId bookie, long base, BitSet entries) {}
 }

@@ -56,7 +56,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private static final Logger LOG = LoggerFactory.getLogger(QuorumWriter.class);
 
     final LedgerId ledger;
-    final ClientLoop home;
+    final ClientLoop clientLoop;
     final Loop loop;
     final byte[] masterKey;
     final Duration addTimeout;
@@ -66,19 +66,19 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     // Confined to the loop.
     final AppendProtocol<Promise<Long>> protocol;
     // Confined to the loop.
-    final HangUps hangUps;
+    final OversizedEntryDetector oversizedEntries;
 
     // Carries appends from other threads to the loop.
-    private final HandOver<Handed> handOver;
+    private final HandOver<QueuedAppend> handOver;
     // The fields from here on are confined to the loop, unless they are volatile or set before publication.
     private final AddBatcher batcher;
     // The batch that was last used for each slot. The slot's bookie may have changed since.
     private final AddBatcher.@Nullable ToBookie[] batches;
-    private final LacBroadcast toBookies;
+    private final LacBroadcast lacBroadcast;
     private final LacAnnouncer announcer;
     private final HintRecorder hints;
     private final MissingCopyWatch missingCopies;
-    private final RecordChanges metadataUpdater;
+    private final MetadataUpdater metadataUpdater;
     private final MemberWatch members;
     private final DecisionTrace trace;
     private final Promise<LedgerMetadata> closed;
@@ -98,37 +98,37 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private volatile int refusedBytes;
     private volatile @Nullable Runnable onWritable;
 
-    QuorumWriter(NewLedger made, ClientLoop home) {
-        LedgerMetadata record = made.record().value();
-        this.ledger = made.id();
-        this.home = home;
-        IsolatedLoop isolated = new IsolatedLoop(home.loop());
+    QuorumWriter(NewLedger created, ClientLoop clientLoop) {
+        LedgerMetadata current = created.record().value();
+        this.ledger = created.id();
+        this.clientLoop = clientLoop;
+        IsolatedLoop isolated = new IsolatedLoop(clientLoop.loop());
         this.loop = isolated;
-        this.masterKey = LedgerKeys.masterKey(record.password());
-        this.addTimeout = home.config().addTimeout();
-        this.digest = EntryDigest.of(record.digestType(), record.password());
+        this.masterKey = LedgerKeys.masterKey(current.password());
+        this.addTimeout = clientLoop.config().addTimeout();
+        this.digest = EntryDigest.of(current.digestType(), current.password());
         this.progress = new WriterProgress(
-                home.config().windowEntries(), home.config().windowSize().bytes());
-        this.batcher = home.batcher();
-        this.batches = new AddBatcher.@Nullable ToBookie[record.replication().ensemble()];
+                clientLoop.config().windowEntries(), clientLoop.config().windowSize().bytes());
+        this.batcher = clientLoop.batcher();
+        this.batches = new AddBatcher.@Nullable ToBookie[current.replication().ensemble()];
         this.trace = new DecisionTrace(ledger);
-        this.metadata = record;
+        this.metadata = current;
         this.protocol = new AppendProtocol<>(
                 ledger,
-                record,
-                made.record().version(),
-                home.config().ensembleChangesMax(),
-                home.config().bookieBudget().bytes(),
+                current,
+                created.record().version(),
+                clientLoop.config().ensembleChangesMax(),
+                clientLoop.config().bookieBudget().bytes(),
                 this,
                 trace);
-        this.hangUps = new HangUps(
-                ledger, protocol, home.entryLimit(), step -> loop.schedule(HangUps.PAUSE.toNanos(), () -> event(step)));
-        this.toBookies = new LacBroadcast(ledger, protocol, digest, masterKey, home);
-        this.announcer = new LacAnnouncer(loop, home.lacPace(), toBookies::send);
-        this.hints = new HintRecorder(ledger, home.metadata().hints(), loop, home::closed);
+        this.oversizedEntries = new OversizedEntryDetector(
+                ledger, protocol, clientLoop.entryLimit(), step -> loop.schedule(OversizedEntryDetector.RESEND_DELAY.toNanos(), () -> event(step)));
+        this.lacBroadcast = new LacBroadcast(ledger, protocol, digest, masterKey, clientLoop);
+        this.announcer = new LacAnnouncer(loop, clientLoop.lacPace(), lacBroadcast::send);
+        this.hints = new HintRecorder(ledger, clientLoop.metadata().hints(), loop, clientLoop::closed);
         this.missingCopies = new MissingCopyWatch(loop, protocol, hints, this::event);
-        this.metadataUpdater = new RecordChanges(ledger, protocol, home, this::event);
-        this.members = new MemberWatch(loop, protocol, home::membership, new MemberEvents());
+        this.metadataUpdater = new MetadataUpdater(ledger, protocol, clientLoop, this::event);
+        this.members = new MemberWatch(loop, protocol, clientLoop::membership, new MemberEvents());
         this.closed = ClientPromise.of(loop);
         this.ended = ClientPromise.of(loop);
         this.rollAdvised = ClientPromise.of(loop);
@@ -139,17 +139,17 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     /** Opens the writer of a newly created ledger. Must be called on the loop of {@code clientLoop}. */
-    public static LedgerWriter open(NewLedger made, LedgerOptions options, ClientLoop home) {
+    public static LedgerWriter open(NewLedger created, LedgerOptions options, ClientLoop clientLoop) {
         QuorumWriter writer =
-                options.deferredSync() ? new DeferredSyncWriter(made, home) : new QuorumWriter(made, home);
+                options.deferredSync() ? new DeferredSyncWriter(created, clientLoop) : new QuorumWriter(created, clientLoop);
         writer.stopOnRefusal = options.stopOnRefusal() || options.ordered();
         if (options.ordered()) {
             writer.backPressure = new BackPressure(writer.progress);
             writer.ended.thenRun(writer::admitBlocked);
         }
-        home.opened(writer);
+        clientLoop.opened(writer);
         writer.members.check();
-        return options.explicitIds() ? new ExplicitIdWriter(writer, home.config()) : writer;
+        return options.explicitIds() ? new ExplicitIdWriter(writer, clientLoop.config()) : writer;
     }
 
     @Override
@@ -164,7 +164,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public Loop loop() {
-        return home.loop();
+        return clientLoop.loop();
     }
 
     // ---- appending
@@ -179,7 +179,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         }
         if (loop.inLoop()) {
             // Appends that other threads queued earlier must get the lower ids.
-            takeHanded();
+            drainQueued();
             if (!progress.admits(bytes)) {
                 payload.release();
                 return CompletableFuture.failedFuture(windowFull(bytes));
@@ -197,8 +197,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             }
         }
         Promise<Long> promise = ClientPromise.of(loop);
-        if (handOver.put(new Handed(payload, bytes, promise)) && !wake(this::onHanded)) {
-            refuseHanded();
+        if (handOver.put(new QueuedAppend(payload, bytes, promise)) && !tryExecute(this::onAppendsQueued)) {
+            failQueued();
         }
         return promise;
     }
@@ -218,8 +218,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         if (stopped != null) {
             return stopped;
         }
-        return bytes > home.entryLimit().payloadBytesMax()
-                ? noteRefusal(home.entryLimit().refusal(bytes, ledger))
+        return bytes > clientLoop.entryLimit().payloadBytesMax()
+                ? recordRefusal(clientLoop.entryLimit().refusal(bytes, ledger))
                 : null;
     }
 
@@ -244,13 +244,13 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             return windowFull(bytes);
         }
         Promise<Void> reserved = ClientPromise.of(loop);
-        boolean queued = wake(() -> {
+        boolean queued = tryExecute(() -> {
             blocked.add(bytes, reserved);
             full = true;
             afterEvent();
         });
         if (!queued) {
-            return loopGone(Outcome.NOT_APPLIED);
+            return loopStoppedFailure(Outcome.NOT_APPLIED);
         }
         try {
             Blocking.await(reserved, interrupt -> new LedgerException.Interrupted(
@@ -258,16 +258,16 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                     "cannot append to ledger %s: the thread was interrupted while waiting for space in the window".formatted(ledger),
                     interrupt));
         } catch (LedgerException.Interrupted interrupted) {
-            return noteRefusal(interrupted);
+            return recordRefusal(interrupted);
         } catch (LedgerException closedOrFailed) {
             // A loop that ends fails its promises with outcome UNKNOWN, but this entry was never sent.
-return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGone(Outcome.NOT_APPLIED);
+return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopStoppedFailure(Outcome.NOT_APPLIED);
         }
         // Another thread's append may have stopped the writer in the meantime.
         LedgerException stopped = stopped();
         if (stopped != null) {
             progress.release(bytes);
-            wake(this::afterEvent);
+            tryExecute(this::afterEvent);
         }
         return stopped;
     }
@@ -281,12 +281,12 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         if (protocol.accepts()) {
             blocked.admit();
         } else {
-            blocked.failAll(takesNoMore());
+            blocked.failAll(closedFailure());
         }
         return blocked.isEmpty();
     }
 
-    private LedgerException noteRefusal(LedgerException refused) {
+    private LedgerException recordRefusal(LedgerException refused) {
         if (stopOnRefusal && stoppedBy == null) {
             stoppedBy = refused;
         }
@@ -302,33 +302,33 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         full = true;
         LedgerException refused = new LedgerException.WindowFull(
                 "the window of ledger %s is full (%s); append again when it is writable".formatted(ledger, progress));
-        wake(() -> {
-            home.metrics().unappended.count(refused);
+        tryExecute(() -> {
+            clientLoop.metrics().unappended.count(refused);
             // The window may have drained already, in which case no other event would call the onWritable listener.
             afterEvent();
         });
-        return noteRefusal(refused);
+        return recordRefusal(refused);
     }
 
-    private void onHanded() {
-        takeHanded();
+    private void onAppendsQueued() {
+        drainQueued();
         afterEvent();
     }
 
-    void takeHanded() {
-        for (HandOver.Link<Handed> link = handOver.takeAll(); link != null; link = link.next()) {
-            Handed handed = link.item();
-            push(handed.payload(), handed.bytes(), handed.promise());
+    void drainQueued() {
+        for (HandOver.Link<QueuedAppend> link = handOver.takeAll(); link != null; link = link.next()) {
+            QueuedAppend queued = link.item();
+            push(queued.payload(), queued.bytes(), queued.promise());
             publishIds();
-            progress.taken(handed.bytes(), protocol.pendingEntries(), protocol.pendingBytes());
+            progress.dequeued(queued.bytes(), protocol.pendingEntries(), protocol.pendingBytes());
         }
     }
 
-    private void refuseHanded() {
-        for (HandOver.Link<Handed> link = handOver.takeAll(); link != null; link = link.next()) {
+    private void failQueued() {
+        for (HandOver.Link<QueuedAppend> link = handOver.takeAll(); link != null; link = link.next()) {
             link.item().payload().release();
             progress.release(link.item().bytes());
-            link.item().promise().obtrudeException(loopGone(Outcome.NOT_APPLIED));
+            link.item().promise().obtrudeException(loopStoppedFailure(Outcome.NOT_APPLIED));
         }
     }
 
@@ -339,21 +339,21 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     void push(ByteBuf payload, int bytes, Promise<Long> promise) {
         if (!protocol.accepts()) {
             payload.release();
-            failed(promise, takesNoMore());
+            failed(promise, closedFailure());
             return;
         }
-        progress.begins(promise, bytes, home);
+        progress.onSubmitted(promise, bytes, clientLoop);
         try {
             ByteBuf body = pack(protocol.nextEntry(), protocol.lastAddConfirmed(), protocol.length() + bytes, payload);
             protocol.append(body, bytes, promise);
         } catch (RuntimeException broken) {
             onBroken(broken);
             // This has no effect if the entry was already pending and has failed with the others.
-            promise.completeExceptionally(takesNoMore());
+            promise.completeExceptionally(closedFailure());
         }
     }
 
-    private LedgerException takesNoMore() {
+    private LedgerException closedFailure() {
         WriterFailure failure = protocol.failure();
         return failure != null
                 ? failure.with(Outcome.NOT_APPLIED)
@@ -366,7 +366,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
      * the result.
      */
     ByteBuf pack(long entry, long lastAddConfirmed, long length, ByteBuf payload) {
-        long following = progress.handedBytes() + progress.handed() * (EntryGroup.LENGTH_SIZE + digest.overhead());
+        long following = progress.queuedBytes() + progress.queued() * (EntryGroup.LENGTH_SIZE + digest.overhead());
         return batcher.pack(digest, ledger.value(), entry, lastAddConfirmed, length, payload, following);
     }
 
@@ -393,9 +393,9 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         // Check.state is not used here, because its varargs would allocate an array per response.
         if (!loop.inLoop()) {
             onBroken(new BrokenInvariantException("a response arrived on a loop other than the writer's"));
-        } else if (failure == null && !hangUps.waiting()) {
+        } else if (failure == null && !oversizedEntries.isProbing()) {
             if (status == Status.OK && entries[from] > protocol.lastAddConfirmed()) {
-                progress.answered(entries[from], home);
+                progress.onBookieAck(entries[from], clientLoop);
             }
             try {
                 protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, null);
@@ -406,9 +406,9 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         } else {
             // A large entry is always sent alone, so a result for several entries is never about an oversized one.
             long entry = to - from == 1 ? entries[from] : -1;
-            String unanswered = failure == null ? null : failure.getMessage();
-            Runnable tell = () -> protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, unanswered);
-            event(() -> hangUps.onAnswer(bookie, slot, tenure, entry, failure, tell));
+            String requestError = failure == null ? null : failure.getMessage();
+            Runnable report = () -> protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, requestError);
+            event(() -> oversizedEntries.onAddResult(bookie, slot, tenure, entry, failure, report));
         }
     }
 
@@ -416,18 +416,18 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     public void acknowledged(Promise<Long> waiter, long entry) {
         // Publish the LAC before the callbacks run.
         progress.confirmed(entry);
-        if (progress.shared() || !progress.roomy()) {
+        if (progress.shared() || !progress.hasHeadroom()) {
             // A callback may append immediately, so it must see the freed space. With ample space and no other
             // appending thread, the update at the end of the event suffices.
             progress.inFlight(protocol.pendingEntries(), protocol.pendingBytes());
         }
-        progress.acknowledged(waiter, entry, home);
+        progress.acknowledged(waiter, entry, clientLoop);
         waiter.complete(entry);
     }
 
     @Override
     public void failed(Promise<Long> waiter, LedgerException why) {
-        home.metrics().unappended.count(why);
+        clientLoop.metrics().unappended.count(why);
         waiter.completeExceptionally(why);
     }
 
@@ -435,7 +435,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     public void onUnsent(RuntimeException broken) {
         onBroken(broken);
         // Adds that were never sent will get no response.
-        protocol.giveUpCopies();
+        protocol.markInFlightCopiesMissing();
         afterEvent();
     }
 
@@ -448,7 +448,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public long lastAddPushed() {
-        return (loop.inLoop() ? protocol.nextEntry() - 1 : progress.pushed()) + progress.handed();
+        return (loop.inLoop() ? protocol.nextEntry() - 1 : progress.pushed()) + progress.queued();
     }
 
     @Override
@@ -468,7 +468,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public void advanceLastAddConfirmed() {
-        wake(announcer::now);
+        tryExecute(announcer::now);
     }
 
     @Override
@@ -481,14 +481,14 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         return onLoop(protocol::repairHints);
     }
 
-    private <T> CompletableFuture<T> onLoop(Supplier<T> question) {
-        Promise<T> answer = ClientPromise.of(loop);
+    private <T> CompletableFuture<T> onLoop(Supplier<T> query) {
+        Promise<T> result = ClientPromise.of(loop);
         if (loop.inLoop()) {
-            answer.complete(question.get());
-        } else if (!wake(() -> answer.complete(question.get()))) {
-            return CompletableFuture.failedFuture(loopGone(Outcome.NOT_APPLIED));
+            result.complete(query.get());
+        } else if (!tryExecute(() -> result.complete(query.get()))) {
+            return CompletableFuture.failedFuture(loopStoppedFailure(Outcome.NOT_APPLIED));
         }
-        return answer;
+        return result;
     }
 
     /** Runs one event of the protocol. An exception, such as a violated invariant, ends this writer. */
@@ -514,15 +514,15 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         progress.inFlight(protocol.pendingEntries(), protocol.pendingBytes());
         publishIds();
         announcer.update(protocol.lastAddConfirmed(), idle());
-        if (full && admitBlocked() && progress.roomy() && progress.admits(refusedBytes)) {
+        if (full && admitBlocked() && progress.hasHeadroom() && progress.admits(refusedBytes)) {
             full = false;
             refusedBytes = 0;
-            tellWritable();
+            notifyWritable();
         } else if (!full && progress.full()) {
             full = true;
         }
         if (protocol.copiesSettled()) {
-            leave();
+            unregister();
         }
     }
 
@@ -539,7 +539,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     /**
      * Calls the onWritable listener. Its failure is only logged, so that it cannot disrupt other writers on this loop.
      */
-    private void tellWritable() {
+    private void notifyWritable() {
         Runnable listener = onWritable;
         if (listener != null) {
             try {
@@ -556,7 +556,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     @Override
     public void onMembership() {
         members.check();
-        event(protocol::onBookiesBack);
+        event(protocol::onBookiesReturned);
     }
 
     void onMemberGone(BookieId gone) {
@@ -565,41 +565,41 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public Choice pick(List<BookieId> ensemble, List<Integer> slots) {
-        return home.replacements(metadata.replication(), ensemble, slots);
+        return clientLoop.replacements(metadata.replication(), ensemble, slots);
     }
 
     @Override
     public long outstandingBytes(BookieId bookie) {
-        return home.bookies().outstandingBytes(bookie);
+        return clientLoop.bookies().outstandingBytes(bookie);
     }
 
     @Override
     public long ownOutstandingBytes(BookieId bookie) {
-        return protocol.window.openBytes(protocol.ensemble().members().indexOf(bookie));
+        return protocol.window.inFlightBytes(protocol.ensemble().members().indexOf(bookie));
     }
 
     @Override
-    public boolean isBack(BookieId bookie) {
-        boolean free = home.candidates().writable().contains(bookie)
-                && !home.quarantine().holds(bookie);
+    public boolean hasReturned(BookieId bookie) {
+        boolean free = clientLoop.candidates().writable().contains(bookie)
+                && !clientLoop.quarantine().holds(bookie);
         return members.returned(bookie) || free;
     }
 
     @Override
-    public void suspected(BookieId bookie, String why) {
+    public void bookieFailed(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
-        home.quarantine().admit(bookie, why);
+        clientLoop.quarantine().admit(bookie, why);
         missingCopies.start();
     }
 
     @Override
-    public void retrySlot(int slot, int tenure, long pauseNanos) {
-        loop.schedule(pauseNanos, () -> event(() -> protocol.onSlotRetry(slot, tenure)));
+    public void retrySlot(int slot, int tenure, long backoffNanos) {
+        loop.schedule(backoffNanos, () -> event(() -> protocol.onSlotRetry(slot, tenure)));
     }
 
     @Override
-    public void retryChange(long pauseNanos) {
-        metadataUpdater.retryChange(pauseNanos);
+    public void retryChange(long backoffNanos) {
+        metadataUpdater.retryChange(backoffNanos);
     }
 
     @Override
@@ -608,7 +608,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     }
 
     @Override
-    public void changed(LedgerMetadata next) {
+    public void ensembleChanged(LedgerMetadata next) {
         metadata = next;
         // Store the hints of the fragment that has just ended.
         hints.record(protocol.repairHints());
@@ -617,14 +617,14 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         LOG.info("ledger={} continues from entry {} on {}", ledger, last.firstEntry(), last.bookies());
         if (idle() && protocol.lastAddConfirmed() >= 0) {
             // Readers ask the last fragment's bookies for the LAC, and no entry is about to carry it to the new ones.
-            toBookies.send(protocol.lastAddConfirmed());
+            lacBroadcast.send(protocol.lastAddConfirmed());
         }
         resetIncarnations();
     }
 
     private void resetIncarnations() {
         if (members.resetIncarnations()) {
-            wake(() -> rollAdvised.complete(null));
+            tryExecute(() -> rollAdvised.complete(null));
         }
     }
 
@@ -645,24 +645,24 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         return close(true);
     }
 
-    private CompletableFuture<LedgerMetadata> close(boolean atOnce) {
-        boolean asked = wake(() -> {
-            takeHanded();
+    private CompletableFuture<LedgerMetadata> close(boolean immediately) {
+        boolean submitted = tryExecute(() -> {
+            drainQueued();
             // If the writer has already ended, this does nothing and the closed promise holds the result.
-            event(() -> seal(atOnce));
+            event(() -> closeLedger(immediately));
         });
-        if (!asked) {
-            return CompletableFuture.failedFuture(loopGone(Outcome.NOT_APPLIED));
+        if (!submitted) {
+            return CompletableFuture.failedFuture(loopStoppedFailure(Outcome.NOT_APPLIED));
         }
         // Each caller gets its own promise, so that cancelling it affects no other caller.
-        Promise<LedgerMetadata> answer = ClientPromise.of(loop);
-        answer.follow(closed);
-        return answer;
+        Promise<LedgerMetadata> result = ClientPromise.of(loop);
+        result.follow(closed);
+        return result;
     }
 
     /** Closes the ledger, either immediately or once no entry is in flight. */
-    void seal(boolean atOnce) {
-        if (atOnce) {
+    void closeLedger(boolean immediately) {
+        if (immediately) {
             protocol.closeNow();
         } else {
             protocol.close();
@@ -671,12 +671,12 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
 
     @Override
     public void abandon() {
-        wake(() -> abandon(
+        tryExecute(() -> abandon(
                 "the writer of ledger %s was abandoned; recover the ledger to find its last entry".formatted(ledger)));
     }
 
     private void abandon(String why) {
-        takeHanded();
+        drainQueued();
         event(() -> protocol.abandon(why));
     }
 
@@ -686,23 +686,23 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     }
 
     @Override
-    public void closed(LedgerMetadata record) {
-        metadata = record;
+    public void closed(LedgerMetadata current) {
+        metadata = current;
         announcer.stop();
         // The ledger is closed, so the close succeeds even if the repair hints cannot be stored in time.
-        Loop.Timer patience = loop.schedule(addTimeout.toNanos(), () -> onClosed(record));
-        Futures.whenDone(hints.record(protocol.repairHints()), loop, (noted, never) -> {
-            patience.cancel();
-            onClosed(record);
+        Loop.Timer timeout = loop.schedule(addTimeout.toNanos(), () -> onClosed(current));
+        Futures.whenDone(hints.record(protocol.repairHints()), loop, (stored, unused) -> {
+            timeout.cancel();
+            onClosed(current);
         });
     }
 
-    private void onClosed(LedgerMetadata record) {
-        closed.complete(record);
+    private void onClosed(LedgerMetadata current) {
+        closed.complete(current);
         ended.complete(null);
         if (trace.decisions().size() > 1) {
             // The trace is worth storing only if it has more than the close itself.
-            home.traces().keep(trace, "writer");
+            clientLoop.traces().keep(trace, "writer");
         }
     }
 
@@ -714,7 +714,7 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
         closed.completeExceptionally(why.forClose());
         ended.complete(failure instanceof LedgerException.HandleClosed ? null : failure);
         if (!(failure instanceof LedgerException.HandleClosed) && !(failure instanceof LedgerException.NoSuchLedger)) {
-            home.traces().keep(trace, "writer");
+            clientLoop.traces().keep(trace, "writer");
         }
     }
 
@@ -728,17 +728,17 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
      * Stores the final repair hints and unregisters from the client. Called when the writer has ended and each add of a
      * confirmed entry has either succeeded or been recorded as missing.
      */
-    private void leave() {
-        Futures.whenDone(hints.record(protocol.repairHints()), loop, (noted, never) -> home.left(this));
+    private void unregister() {
+        Futures.whenDone(hints.record(protocol.repairHints()), loop, (stored, unused) -> clientLoop.left(this));
     }
 
-    LedgerException loopGone(Outcome outcome) {
+    LedgerException loopStoppedFailure(Outcome outcome) {
         return new LedgerException.HandleClosed(
                 outcome, "ledger %s: the client was closed, and its loop %s has stopped".formatted(ledger, loop.name()));
     }
 
     /** Submits {@code task} to the loop. Returns false if the loop has stopped. */
-    final boolean wake(Runnable task) {
+    final boolean tryExecute(Runnable task) {
         try {
             loop.execute(task);
             return true;
@@ -774,5 +774,5 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopGo
     }
 
     /** An append that is queued for the loop. It owns {@code payload}. */
-    private record Handed(ByteBuf payload, int bytes, Promise<Long> promise) {}
+    private record QueuedAppend(ByteBuf payload, int bytes, Promise<Long> promise) {}
 }

@@ -34,11 +34,11 @@ this.unknown = why.apply(Outcome.UNKNOWN);
                         .formatted(ledger)));
     }
 
-    static WriterFailure sealedByOther(LedgerId ledger, long lastEntry, long ours) {
+    static WriterFailure sealedByOther(LedgerId ledger, long lastEntry, long confirmed) {
         return new WriterFailure(outcome -> new LedgerException.SealedByOther(
                 outcome,
                 "ledger %s was closed at entry %s by a newer owner; this writer had confirmed up to entry %s"
-                        .formatted(ledger, lastEntry, ours)));
+                        .formatted(ledger, lastEntry, confirmed)));
     }
 
     static WriterFailure deleted(LedgerId ledger) {
@@ -133,7 +133,7 @@ this.unknown = why.apply(Outcome.UNKNOWN);
                 null));
     }
 
-    static WriterFailure closedAtOnce(LedgerId ledger, long lastEntry) {
+    static WriterFailure closedImmediately(LedgerId ledger, long lastEntry) {
         return new WriterFailure(outcome -> new LedgerException.HandleClosed(
                 outcome,
                 "ledger %s was closed at entry %s without waiting for the appends in flight"

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 final class WriterProgress {
     private static final AtomicLongFieldUpdater<WriterProgress> ENTRIES = updater("entries");
     private static final AtomicLongFieldUpdater<WriterProgress> BYTES = updater("bytes");
-    private static final AtomicLongFieldUpdater<WriterProgress> ENTRIES_HANDED = updater("entriesQueued");
-    private static final AtomicLongFieldUpdater<WriterProgress> BYTES_HANDED = updater("bytesQueued");
+    private static final AtomicLongFieldUpdater<WriterProgress> ENTRIES_QUEUED = updater("entriesQueued");
+    private static final AtomicLongFieldUpdater<WriterProgress> BYTES_QUEUED = updater("bytesQueued");
     private static final AtomicLongFieldUpdater<WriterProgress> CONFIRMED = updater("confirmed");
     private static final AtomicLongFieldUpdater<WriterProgress> PUSHED = updater("pushed");
     private static final AtomicLongFieldUpdater<WriterProgress> LENGTH = updater("length");
@@ -30,8 +30,8 @@ final class WriterProgress {
     private volatile long entries;
     private volatile long bytes;
     // The part that is queued for the loop.
-    private volatile long entriesHanded;
-    private volatile long bytesHanded;
+    private volatile long entriesQueued;
+    private volatile long bytesQueued;
     // Set, permanently, when the first append reserves space.
     private volatile boolean shared;
     // The part that is in flight. Confined to the loop.
@@ -79,20 +79,20 @@ final class WriterProgress {
     }
 
     /** Publishes the highest assigned entry id and the total payload bytes up to it. */
-    void pushed(long entry, long bytesOfAll) {
+    void pushed(long entry, long totalBytes) {
         if (pushed != entry) {
             PUSHED.lazySet(this, entry);
-            LENGTH.lazySet(this, bytesOfAll);
+            LENGTH.lazySet(this, totalBytes);
         }
     }
 
     // ---- latency metrics; confined to the loop
 
     /** Counts an entry's bytes and starts measuring its append latency. */
-    void begins(Promise<Long> waiter, int payloadBytes, ClientLoop home) {
-        home.metrics().appendedBytes.add(payloadBytes);
+    void onSubmitted(Promise<Long> waiter, int payloadBytes, ClientLoop clientLoop) {
+        clientLoop.metrics().appendedBytes.add(payloadBytes);
         if (waiter instanceof ClientPromise<Long> timed) {
-            timed.begins(home.nanos());
+            timed.begins(clientLoop.nanos());
         }
     }
 
@@ -100,21 +100,21 @@ final class WriterProgress {
      * Handles a bookie's acknowledgement of {@code entry}. Starts measuring the time to its ack quorum, unless another
      * entry is being measured.
      */
-    void answered(long entry, ClientLoop home) {
+    void onBookieAck(long entry, ClientLoop clientLoop) {
         if (timedEntry < 0) {
             timedEntry = entry;
-            timedSinceNanos = home.nanos();
+            timedSinceNanos = clientLoop.nanos();
         }
     }
 
     /** Records the latencies of an entry that has been confirmed. */
-    void acknowledged(Promise<Long> waiter, long entry, ClientLoop home) {
+    void acknowledged(Promise<Long> waiter, long entry, ClientLoop clientLoop) {
         if (entry == timedEntry) {
             timedEntry = -1;
-            home.metrics().quorums.record(home.nanos() - timedSinceNanos);
+            clientLoop.metrics().quorums.record(clientLoop.nanos() - timedSinceNanos);
         }
         if (waiter instanceof ClientPromise<Long> timed) {
-            home.metrics().appends.record(home.nanos() - timed.sinceNanos());
+            clientLoop.metrics().appends.record(clientLoop.nanos() - timed.sinceNanos());
         }
     }
 
@@ -126,10 +126,10 @@ final class WriterProgress {
     }
 
     /** Moves one entry from queued to in flight, and updates the totals in flight. Must be called on the loop. */
-    void taken(long bytesOfEntry, long entriesNow, long bytesNow) {
-        count(entriesNow, bytesNow, 1, bytesOfEntry);
-        BYTES_HANDED.addAndGet(this, -bytesOfEntry);
-        ENTRIES_HANDED.decrementAndGet(this);
+    void dequeued(long entryBytes, long entriesNow, long bytesNow) {
+        count(entriesNow, bytesNow, 1, entryBytes);
+        BYTES_QUEUED.addAndGet(this, -entryBytes);
+        ENTRIES_QUEUED.decrementAndGet(this);
     }
 
     private void count(long entriesNow, long bytesNow, long entriesTaken, long bytesTaken) {
@@ -146,36 +146,36 @@ final class WriterProgress {
     }
 
     /** Returns whether an entry of {@code size} bytes fits. An empty window admits an entry of any size. */
-    boolean admits(long more) {
+    boolean admits(long size) {
         long all = entries;
-        return all < entriesMax && (all == 0 || bytes + more <= bytesMax);
+        return all < entriesMax && (all == 0 || bytes + size <= bytesMax);
     }
 
     /**
      * Reserves space for an entry that is about to be queued. Returns false, without reserving anything, if it does not
      * fit. May be called from any thread.
      */
-    boolean reserve(long more) {
+    boolean reserve(long size) {
         if (!shared) {
             shared = true;
         }
-        ENTRIES_HANDED.incrementAndGet(this);
-        BYTES_HANDED.addAndGet(this, more);
-        long allBytes = BYTES.addAndGet(this, more);
+        ENTRIES_QUEUED.incrementAndGet(this);
+        BYTES_QUEUED.addAndGet(this, size);
+        long allBytes = BYTES.addAndGet(this, size);
         long all = ENTRIES.incrementAndGet(this);
         if (all <= entriesMax && (all == 1 || allBytes <= bytesMax)) {
             return true;
         }
-        release(more);
+        release(size);
         return false;
     }
 
     /** Releases the reservation of an entry that will not be sent from the queue. */
-    void release(long bytesOfEntry) {
+    void release(long entryBytes) {
         ENTRIES.decrementAndGet(this);
-        BYTES.addAndGet(this, -bytesOfEntry);
-        BYTES_HANDED.addAndGet(this, -bytesOfEntry);
-        ENTRIES_HANDED.decrementAndGet(this);
+        BYTES.addAndGet(this, -entryBytes);
+        BYTES_QUEUED.addAndGet(this, -entryBytes);
+        ENTRIES_QUEUED.decrementAndGet(this);
     }
 
     /** Returns whether other threads have appended, in which case the window can fill up at any moment. */
@@ -184,13 +184,13 @@ final class WriterProgress {
     }
 
     /** Returns the number of entries that are queued for the loop. */
-    long handed() {
-        return entriesHanded;
+    long queued() {
+        return entriesQueued;
     }
 
     /** Returns the payload bytes of the entries that are queued for the loop. */
-    long handedBytes() {
-        return bytesHanded;
+    long queuedBytes() {
+        return bytesQueued;
     }
 
     /** Returns whether the entries in flight fill at least half of the window. Must be called on the loop. */
@@ -203,7 +203,7 @@ final class WriterProgress {
     }
 
     /** Returns whether an eighth of the window is free, which is enough to resume a refused or blocked caller. */
-    boolean roomy() {
+    boolean hasHeadroom() {
         return entries <= entriesMax - Math.max(1, entriesMax / 8) && bytes <= bytesMax - bytesMax / 8;
     }
 

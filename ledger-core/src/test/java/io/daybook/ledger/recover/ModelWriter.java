@@ -192,7 +192,7 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
     }
 
     @Override
-    public void suspected(BookieId bookie, String why) {}
+    public void bookieFailed(BookieId bookie, String why) {}
 
     @Override
     public long outstandingBytes(BookieId bookie) {
@@ -207,13 +207,13 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
     @Override
     public void retryChange(long pauseNanos) {
         world.record().later(this, ModelStep.Kind.PAUSE, null, 0, this::ended, () -> {
-            protocol.onBookiesBack();
+            protocol.onBookiesReturned();
             protocol.onChangeRetry();
         });
     }
 
     @Override
-    public boolean isBack(BookieId bookie) {
+    public boolean hasReturned(BookieId bookie) {
         return true;
     }
 
@@ -234,7 +234,7 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
     public void failed(Long waiter, LedgerException why) {}
 
     @Override
-    public void changed(LedgerMetadata metadata) {}
+    public void ensembleChanged(LedgerMetadata metadata) {}
 
     @Override
     public void closed(LedgerMetadata metadata) {}

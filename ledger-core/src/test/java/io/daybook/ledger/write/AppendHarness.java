@@ -168,12 +168,12 @@ public class AppendHarness implements AppendEffects<String> {
     }
 
     @Override
-    public boolean isBack(BookieId bookie) {
+    public boolean hasReturned(BookieId bookie) {
         return back.contains(bookie);
     }
 
     @Override
-    public void suspected(BookieId bookie, String why) {
+    public void bookieFailed(BookieId bookie, String why) {
         effects.add("suspected");
         suspects.add(bookie);
     }
@@ -208,7 +208,7 @@ public class AppendHarness implements AppendEffects<String> {
     }
 
     @Override
-    public void changed(LedgerMetadata metadata) {
+    public void ensembleChanged(LedgerMetadata metadata) {
         effects.add("changed");
     }
 

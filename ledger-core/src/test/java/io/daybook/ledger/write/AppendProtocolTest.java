@@ -293,11 +293,11 @@ final class AppendProtocolTest {
         AppendHarness.Send early = alone.newest("b1", 0);
         alone.ok("b1", 0);
         alone.lose("b1", 0);
-        alone.protocol.onBookiesBack();
+        alone.protocol.onBookiesReturned();
         assertThat(alone.sentTo("b1")).containsExactly("e0");
 
         alone.back.addAll(ids("b1"));
-        alone.protocol.onBookiesBack();
+        alone.protocol.onBookiesReturned();
         assertThat(alone.sentTo("b1")).containsExactly("e0", "e0");
 
         alone.reply(early, Status.OK, null);
@@ -423,7 +423,7 @@ final class AppendProtocolTest {
         assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 2, 2));
         w.protocol.abandon("left");
         assertThat(w.protocol.copiesSettled()).isFalse();
-        w.protocol.giveUpCopies();
+        w.protocol.markInFlightCopiesMissing();
 
         assertThat(w.protocol.copiesSettled()).isTrue();
         assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 2, 3));

@@ -96,7 +96,7 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
 
     @Override
     public void compareAndSet(LedgerMetadata next, int version) {
-        if (acks.cutsOff(next)) {
+        if (acks.truncatesAccepted(next)) {
             cutOff = true;
         } else {
             super.compareAndSet(next, version);

@@ -274,7 +274,7 @@ final class DeferredWriterTest {
         for (CompletableFuture<Long> refused : List.of(writer.append(0, again), writer.append(2, heldAgain))) {
             assertThat(failure(refused))
                     .isInstanceOf(LedgerException.DuplicateEntry.class)
-                    .hasMessageContaining("was given before; each id is taken once");
+                    .hasMessageContaining("was already appended; each id can be used only once");
             assertThat(((LedgerException) failure(refused)).outcome()).isEqualTo(Outcome.NOT_APPLIED);
         }
         assertThat(again.refCnt() + heldAgain.refCnt()).isZero();
@@ -342,9 +342,9 @@ final class DeferredWriterTest {
         LedgerWriter plain = writer(LedgerOptions.DEFAULT);
         ByteBuf payload = payload("x");
 
-        assertThatThrownBy(() -> explicit.append(payload.retain())).hasMessageContaining("made for explicit ids");
+        assertThatThrownBy(() -> explicit.append(payload.retain())).hasMessageContaining("created with explicit ids");
         assertThatThrownBy(() -> explicit.append(-1, payload.retain())).hasMessageContaining("ids start at 0");
-        assertThatThrownBy(() -> plain.append(0, payload.retain())).hasMessageContaining("gives ids by itself");
+        assertThatThrownBy(() -> plain.append(0, payload.retain())).hasMessageContaining("assigns entry ids itself");
         assertThat(payload.refCnt()).isOne();
         payload.release();
     }

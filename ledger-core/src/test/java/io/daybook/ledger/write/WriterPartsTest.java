@@ -46,8 +46,8 @@ final class WriterPartsTest {
         progress.release(40);
         progress.release(0);
 
-        assertThat(progress.handed()).isZero();
-        assertThat(progress.roomy()).isTrue();
+        assertThat(progress.queued()).isZero();
+        assertThat(progress.hasHeadroom()).isTrue();
     }
 
     @Test
@@ -55,13 +55,13 @@ final class WriterPartsTest {
         WriterProgress progress = new WriterProgress(2, 100);
         assertThat(progress.reserve(40)).isTrue();
 
-        progress.taken(40, 1, 40);
+        progress.dequeued(40, 1, 40);
 
-        assertThat(progress.handed()).isZero();
+        assertThat(progress.queued()).isZero();
         assertThat(progress).hasToString("1 of 2 entries, 40 of 100 bytes");
         assertThat(progress.reserve(60)).isTrue();
         assertThat(progress.full()).isTrue();
-        progress.taken(60, 2, 100);
+        progress.dequeued(60, 2, 100);
         assertThat(progress.full()).isTrue();
         progress.inFlight(0, 0);
         assertThat(progress).hasToString("0 of 2 entries, 0 of 100 bytes");
@@ -82,10 +82,10 @@ final class WriterPartsTest {
                 refused.complete(no);
             });
             long inFlight = 0;
-            while (!refused.isDone() || progress.handed() > 0) {
-                if (progress.handed() > 0) {
+            while (!refused.isDone() || progress.queued() > 0) {
+                if (progress.queued() > 0) {
                     inFlight++;
-                    progress.taken(1, inFlight, inFlight);
+                    progress.dequeued(1, inFlight, inFlight);
                 }
             }
 

@@ -106,7 +106,7 @@ public final class AppendDoor {
         }
 
         @Override
-        public void suspected(BookieId bookie, String why) {
+        public void bookieFailed(BookieId bookie, String why) {
             throw unexpected();
         }
 
@@ -121,7 +121,7 @@ public final class AppendDoor {
         }
 
         @Override
-        public void changed(LedgerMetadata metadata) {
+        public void ensembleChanged(LedgerMetadata metadata) {
             throw unexpected();
         }
 
