@@ -1,10 +1,10 @@
 package io.daybook.ledger;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.daybook.base.exec.Blocking;
 import io.daybook.ledger.LedgerException.Outcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A view of a {@link LedgerWriter} with blocking calls, for use in a try-with-resources statement. Obtain it with
@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class BlockingLedgerWriter implements AutoCloseable {
     private final LedgerWriter writer;
- private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicBoolean closed = new AtomicBoolean();
 
     BlockingLedgerWriter(LedgerWriter writer) {
         this.writer = writer;
@@ -71,8 +71,8 @@ public final class BlockingLedgerWriter implements AutoCloseable {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
- await(writer.close());
-}
+            await(writer.close());
+        }
     }
 
     private <T> T await(CompletableFuture<T> result) {

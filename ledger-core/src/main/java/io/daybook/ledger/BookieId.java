@@ -12,8 +12,9 @@ public record BookieId(String value) implements Comparable<BookieId> {
 
     public BookieId {
         if (!valid(value)) {
-            throw new IllegalArgumentException("'" + value
-                    + "' is not a valid bookie id: use letters, digits, '-', '_', '.' and ':'; the word readonly is reserved");
+            throw new IllegalArgumentException(
+                    "'" + value
+                            + "' is not a valid bookie id: use letters, digits, '-', '_', '.' and ':'; the word readonly is reserved");
         }
     }
 

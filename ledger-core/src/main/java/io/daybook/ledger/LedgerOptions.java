@@ -29,7 +29,7 @@ public record LedgerOptions(
         boolean deferredSync,
         @Nullable Loop loop,
         boolean stopOnRefusal,
- boolean ordered) {
+        boolean ordered) {
 
     /**
      * Replication 3/3/2, CRC32C and an empty password. The writer refuses appends while its window is full and accepts
@@ -80,7 +80,8 @@ public record LedgerOptions(
      * @throws IllegalArgumentException if the option is combined with explicit ids
      */
     public LedgerOptions withStopOnRefusal(boolean next) {
-        return new LedgerOptions(replication, digestType, password, custom, explicitIds, deferredSync, loop, next, ordered);
+        return new LedgerOptions(
+                replication, digestType, password, custom, explicitIds, deferredSync, loop, next, ordered);
     }
 
     /**
@@ -101,22 +102,26 @@ public record LedgerOptions(
      * @throws IllegalArgumentException if ordered mode is combined with explicit ids
      */
     public LedgerOptions withOrdered(boolean next) {
-        return new LedgerOptions(replication, digestType, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, next);
+        return new LedgerOptions(
+                replication, digestType, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, next);
     }
 
     /** Returns a copy with a different ensemble size, write quorum and ack quorum. */
     public LedgerOptions withReplication(Replication next) {
-        return new LedgerOptions(next, digestType, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
+        return new LedgerOptions(
+                next, digestType, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
     }
 
     /** Returns a copy with a different checksum type. */
     public LedgerOptions withDigestType(DigestType next) {
-        return new LedgerOptions(replication, next, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
+        return new LedgerOptions(
+                replication, next, password, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
     }
 
     /** Returns a copy with a different password. */
     public LedgerOptions withPassword(Password next) {
-        return new LedgerOptions(replication, digestType, next, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
+        return new LedgerOptions(
+                replication, digestType, next, custom, explicitIds, deferredSync, loop, stopOnRefusal, ordered);
     }
 
     /** Returns a copy with different custom metadata. */
@@ -132,7 +137,8 @@ public record LedgerOptions(
      * @throws IllegalArgumentException if explicit ids are combined with ordered mode or {@code stopOnRefusal}
      */
     public LedgerOptions withExplicitIds(boolean next) {
-        return new LedgerOptions(replication, digestType, password, custom, next, deferredSync, loop, stopOnRefusal, ordered);
+        return new LedgerOptions(
+                replication, digestType, password, custom, next, deferredSync, loop, stopOnRefusal, ordered);
     }
 
     /**
@@ -141,7 +147,8 @@ public record LedgerOptions(
      * in metadata.
      */
     public LedgerOptions withDeferredSync(boolean next) {
-        return new LedgerOptions(replication, digestType, password, custom, explicitIds, next, loop, stopOnRefusal, ordered);
+        return new LedgerOptions(
+                replication, digestType, password, custom, explicitIds, next, loop, stopOnRefusal, ordered);
     }
 
     /**

@@ -1,9 +1,9 @@
 package io.daybook.ledger;
 
-import java.util.List;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loop;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.daybook.ledger;
 
-import io.netty.buffer.Unpooled;
-import java.nio.ByteBuffer;
 import io.daybook.base.exec.Loop;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -123,7 +123,8 @@ public interface LedgerWriter {
     default CompletableFuture<Long> append(long entryId, ByteBuf payload) {
         payload.release();
         throw new IllegalArgumentException(
-                "ledger %s assigns entry ids itself; create the ledger with explicit ids to choose them".formatted(ledger()));
+                "ledger %s assigns entry ids itself; create the ledger with explicit ids to choose them"
+                        .formatted(ledger()));
     }
 
     /**

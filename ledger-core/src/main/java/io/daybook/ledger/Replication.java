@@ -15,8 +15,9 @@ public record Replication(int ensemble, int writeQuorum, int ackQuorum) {
 
     public Replication {
         if (ackQuorum < 1 || ackQuorum > writeQuorum || writeQuorum > ensemble) {
-            throw new IllegalArgumentException("replication %d/%d/%d must satisfy ensemble >= write quorum >= ack quorum >= 1"
-                    .formatted(ensemble, writeQuorum, ackQuorum));
+            throw new IllegalArgumentException(
+                    "replication %d/%d/%d must satisfy ensemble >= write quorum >= ack quorum >= 1"
+                            .formatted(ensemble, writeQuorum, ackQuorum));
         }
     }
 

@@ -42,7 +42,8 @@ final class OrderedLedgerTest {
     @BeforeAll
     static void start() {
         cluster = EmbeddedBookies.start(1);
-        ClientConfig config = ClientConfig.builder().windowEntries(WINDOW_ENTRIES).build();
+        ClientConfig config =
+                ClientConfig.builder().windowEntries(WINDOW_ENTRIES).build();
         client = LedgerClients.connect(cluster.uri().toString(), config).join();
     }
 
@@ -55,10 +56,12 @@ final class OrderedLedgerTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aFastProducerIsSlowedInsteadOfRefused(boolean deferredSync) {
-        LedgerWriter writer = client.create(ORDERED.withDeferredSync(deferredSync)).join();
+        LedgerWriter writer =
+                client.create(ORDERED.withDeferredSync(deferredSync)).join();
         List<String> texts = IntStream.range(0, 200).mapToObj(i -> "entry " + i).toList();
 
-        List<CompletableFuture<Long>> appends = texts.stream().map(text -> writer.append(bytes(text))).toList();
+        List<CompletableFuture<Long>> appends =
+                texts.stream().map(text -> writer.append(bytes(text))).toList();
 
         for (int i = 0; i < appends.size(); i++) {
             assertThat(appends.get(i).join()).isEqualTo(i);
@@ -73,7 +76,10 @@ final class OrderedLedgerTest {
         List<CompletableFuture<Long>> lastAppends = new ArrayList<>();
         for (String producer : List.of("a", "b", "c")) {
             lastAppends.add(CompletableFuture.supplyAsync(
-                            () -> IntStream.range(0, 50).mapToObj(i -> writer.append(bytes(producer + i))).toList().get(49),
+                            () -> IntStream.range(0, 50)
+                                    .mapToObj(i -> writer.append(bytes(producer + i)))
+                                    .toList()
+                                    .get(49),
                             task -> new Thread(task).start())
                     .thenCompose(last -> last));
         }
@@ -84,7 +90,8 @@ final class OrderedLedgerTest {
         List<String> stored = contents(writer.ledger());
         for (String producer : List.of("a", "b", "c")) {
             assertThat(stored.stream().filter(text -> text.startsWith(producer)))
-                    .isEqualTo(IntStream.range(0, 50).mapToObj(i -> producer + i).toList());
+                    .isEqualTo(
+                            IntStream.range(0, 50).mapToObj(i -> producer + i).toList());
         }
     }
 
@@ -107,7 +114,8 @@ final class OrderedLedgerTest {
     void theIoThreadOfAnotherClientIsNotBlockedEither() {
         LedgerWriter writer = client.create(ORDERED).join();
         CompletableFuture<CompletableFuture<Long>> overflow = new CompletableFuture<>();
-        try (LedgerClient other = LedgerClients.connect(cluster.uri().toString()).join()) {
+        try (LedgerClient other =
+                LedgerClients.connect(cluster.uri().toString()).join()) {
             whileLoopIsPaused(writer, () -> {
                 fillWindow(writer);
                 other.loops().of(0).execute(() -> overflow.complete(writer.append(bytes("overflow"))));
@@ -129,8 +137,11 @@ final class OrderedLedgerTest {
             CompletableFuture<Long> blocked = writer.append(bytes("blocked"));
 
             assertThat(Thread.interrupted()).isTrue();
-            assertThatThrownBy(blocked::join).cause().isInstanceOfSatisfying(
-                    LedgerException.Interrupted.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+            assertThatThrownBy(blocked::join)
+                    .cause()
+                    .isInstanceOfSatisfying(
+                            LedgerException.Interrupted.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
         });
 
         assertThatThrownBy(writer.append(bytes("later"))::join).hasCauseInstanceOf(LedgerException.HandleClosed.class);
@@ -150,8 +161,11 @@ final class OrderedLedgerTest {
             writer.abandon();
         });
 
-        assertThatThrownBy(blocked.join()::join).cause().isInstanceOfSatisfying(
-                LedgerException.HandleClosed.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+        assertThatThrownBy(blocked.join()::join)
+                .cause()
+                .isInstanceOfSatisfying(
+                        LedgerException.HandleClosed.class,
+                        e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
     }
 
     @Test
@@ -185,8 +199,11 @@ final class OrderedLedgerTest {
     @Test
     void tryWithResourcesReportsTheFailureOfAFencedWriter() {
         assertThatThrownBy(() -> {
-                    try (BlockingLedgerWriter writer = client.create(ORDERED).join().blocking()) {
-                        client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT).join().close();
+                    try (BlockingLedgerWriter writer =
+                            client.create(ORDERED).join().blocking()) {
+                        client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT)
+                                .join()
+                                .close();
                         writer.append(bytes("too late"));
                     }
                 })

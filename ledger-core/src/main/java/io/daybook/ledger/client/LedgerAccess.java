@@ -27,6 +27,7 @@ final class LedgerAccess {
     /** Returns the failure for a wrong password. */
     static LedgerException unauthorized(LedgerId ledger) {
         return new LedgerException.Unauthorized(
-                Outcome.NOT_APPLIED, "wrong password for ledger %s: use the password it was created with".formatted(ledger));
+                Outcome.NOT_APPLIED,
+                "wrong password for ledger %s: use the password it was created with".formatted(ledger));
     }
 }

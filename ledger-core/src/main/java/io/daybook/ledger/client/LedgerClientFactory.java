@@ -36,7 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
@@ -190,7 +189,13 @@ public final class LedgerClientFactory {
                                     recoveryLimits));
                 }
                 result.complete(new QuorumLedgerClient(
-                        entryLimit, metadata, registry, loops, clientLoops, metrics, List.of(clusterStore::close, onClosed)));
+                        entryLimit,
+                        metadata,
+                        registry,
+                        loops,
+                        clientLoops,
+                        metrics,
+                        List.of(clusterStore::close, onClosed)));
             });
         });
         return result;

@@ -1,46 +1,19 @@
 package io.daybook.ledger.client;
 
-import io.daybook.base.config.DataSize;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Entropy;
-import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.Transport;
-import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerClient;
-import io.daybook.ledger.LedgerException;
-import io.daybook.ledger.LedgerException.Outcome;
 import io.daybook.ledger.metadata.BookieRegistry;
-import io.daybook.ledger.metadata.BookieServiceInfo;
-import io.daybook.ledger.metadata.LedgerMetadataStore;
-import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.MetadataUri;
-import io.daybook.ledger.metadata.RegisteredBookie;
-import io.daybook.ledger.metadata.SameClusterStore;
-import io.daybook.ledger.placement.Candidates;
-import io.daybook.ledger.placement.PlacementPolicy;
 import io.daybook.ledger.session.ClientLoop;
-import io.daybook.ledger.session.EntryLimit;
-import io.daybook.ledger.session.ReadMeters;
 import io.daybook.ledger.session.RecoveryLimits;
-import io.daybook.ledger.transport.BookieResolver;
-import io.daybook.ledger.transport.ConnectionPool;
-import io.daybook.ledger.transport.PoolConfig;
-import io.daybook.ledger.transport.WireChoice;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.BiPredicate;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of the ledger API.
@@ -100,17 +73,18 @@ public final class LedgerClients {
         Promise<Cluster> opened = Cluster.open(metadataUri, config);
         Promise<LedgerClient> connected = opened.loop().promise();
         opened.onComplete(
-                cluster -> cluster.openLedgers(cluster::close).onComplete(
-                        client -> {
-                            // The caller may have cancelled the future.
-                            if (!connected.complete(client)) {
-                                client.close();
-                            }
-                        },
-                        failure -> {
-                            connected.completeExceptionally(failure);
-                            cluster.close();
-                        }),
+                cluster -> cluster.openLedgers(cluster::close)
+                        .onComplete(
+                                client -> {
+                                    // The caller may have cancelled the future.
+                                    if (!connected.complete(client)) {
+                                        client.close();
+                                    }
+                                },
+                                failure -> {
+                                    connected.completeExceptionally(failure);
+                                    cluster.close();
+                                }),
                 failure -> connected.completeExceptionally(LedgerClientFactory.openFailure(metadataUri, failure)));
         return connected;
     }
@@ -121,7 +95,13 @@ public final class LedgerClients {
      * @deprecated use {@link #connect(String, ClientConfig)}
      */
     @Deprecated
-    public static Promise<LedgerClient> open(ClientConfig config, MetadataUri cluster, MetaStore store, Transport transport, Loops loops, Entropy entropy) {
+    public static Promise<LedgerClient> open(
+            ClientConfig config,
+            MetadataUri cluster,
+            MetaStore store,
+            Transport transport,
+            Loops loops,
+            Entropy entropy) {
         return LedgerClientFactory.open(config, cluster, store, transport, loops, entropy);
     }
 
@@ -131,7 +111,15 @@ public final class LedgerClients {
      * @deprecated use {@link #connect(String, ClientConfig)}
      */
     @Deprecated
-    public static Promise<LedgerClient> open(ClientConfig config, MetadataUri cluster, MetaStore store, Transport transport, Loops loops, Entropy entropy, RecoveryLimits recoveryLimits, Runnable onClosed) {
+    public static Promise<LedgerClient> open(
+            ClientConfig config,
+            MetadataUri cluster,
+            MetaStore store,
+            Transport transport,
+            Loops loops,
+            Entropy entropy,
+            RecoveryLimits recoveryLimits,
+            Runnable onClosed) {
         return LedgerClientFactory.open(config, cluster, store, transport, loops, entropy, recoveryLimits, onClosed);
     }
 
@@ -141,7 +129,15 @@ public final class LedgerClients {
      * @deprecated use {@link #connect(String, ClientConfig)}
      */
     @Deprecated
-    public static Promise<LedgerClient> open(ClientConfig config, MetadataUri cluster, MetaStore store, Loops loops, Entropy entropy, RecoveryLimits recoveryLimits, BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections, Runnable onClosed) {
+    public static Promise<LedgerClient> open(
+            ClientConfig config,
+            MetadataUri cluster,
+            MetaStore store,
+            Loops loops,
+            Entropy entropy,
+            RecoveryLimits recoveryLimits,
+            BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections,
+            Runnable onClosed) {
         return LedgerClientFactory.open(config, cluster, store, loops, entropy, recoveryLimits, connections, onClosed);
     }
 }

@@ -132,8 +132,10 @@ final class QuorumLedgerClient implements LedgerClient {
                 Loop owner = options.loop() != null
                         ? options.loop()
                         : loops.of(created.id().value());
-                CompletableFuture<LedgerWriter> opened =
-                        runOn(owner, (ownerClientLoop, promise) -> promise.complete(QuorumWriter.open(created, options, ownerClientLoop)));
+                CompletableFuture<LedgerWriter> opened = runOn(
+                        owner,
+                        (ownerClientLoop, promise) ->
+                                promise.complete(QuorumWriter.open(created, options, ownerClientLoop)));
                 Futures.whenDone(opened, first, (writer, unopened) -> deliver(writer, unopened, result));
             });
         });
@@ -146,10 +148,9 @@ final class QuorumLedgerClient implements LedgerClient {
                 (clientLoop, result) -> withMetadata(ledger, options, clientLoop, result, (found, password) -> {
                     QuorumReader reader = QuorumReader.open(ledger, found, password, "", clientLoop);
                     Futures.whenDone(reader.readLastAddConfirmed(), clientLoop.loop(), (confirmed, failure) -> {
-                        if (failure
-                                != null) {
-                                    // The reader still works with a lower LAC, and a real problem will surface on the
-                                    // first read.
+                        if (failure != null) {
+                            // The reader still works with a lower LAC, and a real problem will surface on the
+                            // first read.
                             LOG.debug(
                                     "ledger={} opened without a current last add confirmed: {}",
                                     ledger,
@@ -170,7 +171,9 @@ final class QuorumLedgerClient implements LedgerClient {
                         clientLoop,
                         result,
                         (found, password) -> Futures.whenDone(
-                                RecoveryRun.start(ledger, found, password, clientLoop), clientLoop.loop(), (done, failure) -> {
+                                RecoveryRun.start(ledger, found, password, clientLoop),
+                                clientLoop.loop(),
+                                (done, failure) -> {
                                     if (done != null) {
                                         deliver(
                                                 QuorumReader.open(
@@ -221,7 +224,10 @@ final class QuorumLedgerClient implements LedgerClient {
     @Override
     public CompletableFuture<List<String>> decisions(LedgerId ledger) {
         return runOn(loops.of(ledger.value()), (clientLoop, result) -> {
-            forward(clientLoop.traces().of(ledger), "the decision trace of ledger %s could not be read".formatted(ledger), result);
+            forward(
+                    clientLoop.traces().of(ledger),
+                    "the decision trace of ledger %s could not be read".formatted(ledger),
+                    result);
         });
     }
 
@@ -363,7 +369,8 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     private static LedgerException asLedgerException(String what, @Nullable Throwable failure) {
-        return failure instanceof LedgerException typed ? typed
+        return failure instanceof LedgerException typed
+                ? typed
                 : new LedgerException.MetadataFailed(
                         Outcome.UNKNOWN,
                         "%s: %s; try again".formatted(what, failure == null ? "no response" : failure.getMessage()),

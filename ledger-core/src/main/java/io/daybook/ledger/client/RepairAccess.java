@@ -63,7 +63,8 @@ public final class RepairAccess implements AutoCloseable {
                 }
                 ClientLoop home = LedgerClientFactory.newClientLoop(
                         loop,
-                        LedgerClientFactory.connections(config, transport, metrics).apply(registry, loop),
+                        LedgerClientFactory.connections(config, transport, metrics)
+                                .apply(registry, loop),
                         new LedgerMetadataStore(same, same.cluster(), entropy),
                         registry,
                         config,

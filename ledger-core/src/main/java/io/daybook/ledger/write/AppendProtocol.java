@@ -155,9 +155,9 @@ public final class AppendProtocol<T> {
     /** Returns whether a bookie that is healthy again lacks confirmed entries of the last fragment. */
     boolean lastFragmentIsRepairable() {
         return copies.hints().stream()
-                .anyMatch(hint ->
-                        hint.fragment() == ledgerState.committed().lastFragment().firstEntry()
-                                && !change.failed(hint.slot()));
+                .anyMatch(hint -> hint.fragment()
+                                == ledgerState.committed().lastFragment().firstEntry()
+                        && !change.failed(hint.slot()));
     }
 
     /**
@@ -254,7 +254,9 @@ public final class AppendProtocol<T> {
         if (requestError == null && WriterFailure.isFatal(status)) {
             if (mode != Mode.CLOSING) {
                 // While the ledger is closing, every entry is settled and the metadata write decides the outcome.
-                trace.note("%s responded with %s for entry %s: stopped at entry %s", bookie, status, entry, lastAddConfirmed);
+                trace.note(
+                        "%s responded with %s for entry %s: stopped at entry %s",
+                        bookie, status, entry, lastAddConfirmed);
                 terminate(WriterFailure.refused(ledger, status, bookie, entry));
             }
         } else if (ensemble.tenure(slot) == tenure) {
@@ -662,7 +664,8 @@ public final class AppendProtocol<T> {
         mode = Mode.DEAD;
         window.settle(~0L);
         if (window.size() > 0) {
-            failPending(WriterFailure.closedImmediately(ledger, ledgerState.committed().lastEntry()));
+            failPending(WriterFailure.closedImmediately(
+                    ledger, ledgerState.committed().lastEntry()));
         }
         effects.closed(ledgerState.committed());
     }

@@ -219,7 +219,8 @@ public final class AppendWindow<T> {
 
     /** Returns whether the lowest pending entry has an ack quorum. */
     public boolean headComplete() {
-        return first < next && Long.bitCount(slotMasks[((int) first & mask) * MASKS_PER_ENTRY + ACKS]) >= replication.ackQuorum();
+        return first < next
+                && Long.bitCount(slotMasks[((int) first & mask) * MASKS_PER_ENTRY + ACKS]) >= replication.ackQuorum();
     }
 
     /** Removes the lowest pending entry, to confirm or to drop it. Releases its body and returns its waiter. */
@@ -296,7 +297,12 @@ public final class AppendWindow<T> {
         for (long entry = firstTracked; entry < next; entry++) {
             int from = (int) entry & mask;
             int to = (int) entry & capacity - 1;
-            System.arraycopy(references, from * REFERENCES_PER_ENTRY, newReferences, to * REFERENCES_PER_ENTRY, REFERENCES_PER_ENTRY);
+            System.arraycopy(
+                    references,
+                    from * REFERENCES_PER_ENTRY,
+                    newReferences,
+                    to * REFERENCES_PER_ENTRY,
+                    REFERENCES_PER_ENTRY);
             System.arraycopy(slotMasks, from * MASKS_PER_ENTRY, newSlotMasks, to * MASKS_PER_ENTRY, MASKS_PER_ENTRY);
             newLengths[to] = lengths[from];
         }

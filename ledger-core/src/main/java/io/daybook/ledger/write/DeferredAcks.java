@@ -39,8 +39,7 @@ final class DeferredAcks<T> {
     // The waiters of the entries after lastAddAccepted.
     private final ArrayDeque<T> appends = new ArrayDeque<>();
     // For each entry after lastAddAccepted, a bit mask of the slots that have it in memory or on disk.
-    private final TreeMap<Long, Long> acceptedBy =
-            new TreeMap<>();
+    private final TreeMap<Long, Long> acceptedBy = new TreeMap<>();
     // Pending force() calls, in entry order.
     private final ArrayDeque<Force<T>> forces = new ArrayDeque<>();
     private long lastAddAccepted = -1;
@@ -189,7 +188,8 @@ final class DeferredAcks<T> {
         } else {
             discardUnsynced(
                     slot,
-                    "did not sync the entries it had accepted: " + (requestError != null ? requestError : "responded with " + status));
+                    "did not sync the entries it had accepted: "
+                            + (requestError != null ? requestError : "responded with " + status));
         }
     }
 
@@ -226,7 +226,12 @@ final class DeferredAcks<T> {
             if (protocol.mode() == Mode.DEAD && !slots[slot].accepted.isEmpty()) {
                 // No further force will be sent.
                 Slot state = slots[slot];
-                reportFailed(state.bookie, slot, state.tenure, state.takeAccepted(), "was not asked to sync the entries it had accepted");
+                reportFailed(
+                        state.bookie,
+                        slot,
+                        state.tenure,
+                        state.takeAccepted(),
+                        "was not asked to sync the entries it had accepted");
             }
         }
         while (lastAddAccepted < protocol.lastAddConfirmed()) {

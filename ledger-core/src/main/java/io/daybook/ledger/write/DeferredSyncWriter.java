@@ -55,7 +55,9 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
         var add = new Request.Add(Tag.V2, ledger.value(), entry, masterKey, body.retainedDuplicate(), false, true);
         Futures.whenDone(
-                clientLoop.bookies().callTraced(bookie, add, Response.Add.class, addTimeout), loop, (traced, failure) -> {
+                clientLoop.bookies().callTraced(bookie, add, Response.Add.class, addTimeout),
+                loop,
+                (traced, failure) -> {
                     Status status = traced == null
                             ? Status.UNKNOWN_STATE
                             : traced.answer().status();

@@ -82,7 +82,8 @@ public final class EnsembleChange {
         }
         int candidates = Math.min(slots.size(), SUBSET_SLOTS_MAX);
         for (int size = Math.min(slots.size() - 1, candidates); size > 0; size--) {
-            for (int mask = 1; mask < 1 << candidates; mask++) { if (Integer.bitCount(mask) != size) {
+            for (int mask = 1; mask < 1 << candidates; mask++) {
+                if (Integer.bitCount(mask) != size) {
                     continue;
                 }
                 List<Integer> subset = subsetOf(slots, mask);

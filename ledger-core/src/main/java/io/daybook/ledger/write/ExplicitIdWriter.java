@@ -107,7 +107,8 @@ final class ExplicitIdWriter implements LedgerWriter {
     private @Nullable LedgerException refusal(long entryId, long next, int bytes) {
         if (entryId < next || buffered.containsKey(entryId)) {
             return new LedgerException.DuplicateEntry(
-                    "entry %d of ledger %s was already appended; each id can be used only once".formatted(entryId, ledger()));
+                    "entry %d of ledger %s was already appended; each id can be used only once"
+                            .formatted(entryId, ledger()));
         }
         if (buffered.size() >= entriesMax || bufferedBytes + bytes > bytesMax) {
             return new LedgerException.WindowFull(

@@ -23,7 +23,8 @@ record LacBroadcast(
                         new Request.WriteLac(Tag.V2, ledger.value(), entry, masterKey, packet.retainedDuplicate());
                 // A failure is ignored, because the next entry or announcement carries the LAC again.
                 Futures.whenDone(
-                        clientLoop.bookies()
+                        clientLoop
+                                .bookies()
                                 .call(
                                         protocol.ensemble().member(slot),
                                         request,

@@ -44,7 +44,8 @@ final class LagWatch {
      * @param totalBytes the bytes in flight to a bookie for all ledgers
      * @param ownBytes the bytes in flight for this ledger; expensive, so only used if the totals exceed the budget
      */
-    int laggard(Ensemble ensemble, long failed, ToLongFunction<BookieId> totalBytes, ToLongFunction<BookieId> ownBytes) {
+    int laggard(
+            Ensemble ensemble, long failed, ToLongFunction<BookieId> totalBytes, ToLongFunction<BookieId> ownBytes) {
         bytesSinceCheck = 0;
         return furthestBehind(ensemble, failed, totalBytes) < 0 ? -1 : furthestBehind(ensemble, failed, ownBytes);
     }

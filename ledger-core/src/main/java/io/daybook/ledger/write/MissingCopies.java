@@ -105,7 +105,8 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
     /** Stops waiting for the adds in flight, and records their replicas as missing. */
     void markInFlightMissing() {
         for (InFlightAdds adds : inFlight) {
-            adds.entries.stream().forEach(offset -> recordMissing(adds.fragment, adds.slot, adds.bookie, adds.base + offset));
+            adds.entries.stream()
+                    .forEach(offset -> recordMissing(adds.fragment, adds.slot, adds.bookie, adds.base + offset));
         }
         inFlight.clear();
     }

@@ -1,13 +1,13 @@
 package io.daybook.ledger.write;
 
-import io.daybook.base.exec.Blocking;
-import io.daybook.base.exec.Threads;
 import io.daybook.base.error.BrokenInvariantException;
+import io.daybook.base.exec.Blocking;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.HandOver;
 import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Threads;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerException;
@@ -108,7 +108,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         this.addTimeout = clientLoop.config().addTimeout();
         this.digest = EntryDigest.of(current.digestType(), current.password());
         this.progress = new WriterProgress(
-                clientLoop.config().windowEntries(), clientLoop.config().windowSize().bytes());
+                clientLoop.config().windowEntries(),
+                clientLoop.config().windowSize().bytes());
         this.batcher = clientLoop.batcher();
         this.batches = new AddBatcher.@Nullable ToBookie[current.replication().ensemble()];
         this.trace = new DecisionTrace(ledger);
@@ -122,7 +123,10 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                 this,
                 trace);
         this.oversizedEntries = new OversizedEntryDetector(
-                ledger, protocol, clientLoop.entryLimit(), step -> loop.schedule(OversizedEntryDetector.RESEND_DELAY.toNanos(), () -> event(step)));
+                ledger,
+                protocol,
+                clientLoop.entryLimit(),
+                step -> loop.schedule(OversizedEntryDetector.RESEND_DELAY.toNanos(), () -> event(step)));
         this.lacBroadcast = new LacBroadcast(ledger, protocol, digest, masterKey, clientLoop);
         this.announcer = new LacAnnouncer(loop, clientLoop.lacPace(), lacBroadcast::send);
         this.hints = new HintRecorder(ledger, clientLoop.metadata().hints(), loop, clientLoop::closed);
@@ -140,8 +144,9 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     /** Opens the writer of a newly created ledger. Must be called on the loop of {@code clientLoop}. */
     public static LedgerWriter open(NewLedger created, LedgerOptions options, ClientLoop clientLoop) {
-        QuorumWriter writer =
-                options.deferredSync() ? new DeferredSyncWriter(created, clientLoop) : new QuorumWriter(created, clientLoop);
+        QuorumWriter writer = options.deferredSync()
+                ? new DeferredSyncWriter(created, clientLoop)
+                : new QuorumWriter(created, clientLoop);
         writer.stopOnRefusal = options.stopOnRefusal() || options.ordered();
         if (options.ordered()) {
             writer.backPressure = new BackPressure(writer.progress);
@@ -226,10 +231,12 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     /** Returns the failure for an append that follows a refused one, or null if the writer has not stopped. */
     private @Nullable LedgerException stopped() {
         LedgerException first = stoppedBy;
-        return first == null ? null : new LedgerException.HandleClosed(
-                    Outcome.NOT_APPLIED,
-                    "cannot append to ledger %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append in a new ledger"
-                            .formatted(ledger, first.getMessage()));
+        return first == null
+                ? null
+                : new LedgerException.HandleClosed(
+                        Outcome.NOT_APPLIED,
+                        "cannot append to ledger %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append in a new ledger"
+                                .formatted(ledger, first.getMessage()));
     }
 
     /**
@@ -253,15 +260,20 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             return loopStoppedFailure(Outcome.NOT_APPLIED);
         }
         try {
-            Blocking.await(reserved, interrupt -> new LedgerException.Interrupted(
-                    Outcome.NOT_APPLIED,
-                    "cannot append to ledger %s: the thread was interrupted while waiting for space in the window".formatted(ledger),
-                    interrupt));
+            Blocking.await(
+                    reserved,
+                    interrupt -> new LedgerException.Interrupted(
+                            Outcome.NOT_APPLIED,
+                            "cannot append to ledger %s: the thread was interrupted while waiting for space in the window"
+                                    .formatted(ledger),
+                            interrupt));
         } catch (LedgerException.Interrupted interrupted) {
             return recordRefusal(interrupted);
         } catch (LedgerException closedOrFailed) {
             // A loop that ends fails its promises with outcome UNKNOWN, but this entry was never sent.
-return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopStoppedFailure(Outcome.NOT_APPLIED);
+            return closedOrFailed.outcome() == Outcome.NOT_APPLIED
+                    ? closedOrFailed
+                    : loopStoppedFailure(Outcome.NOT_APPLIED);
         }
         // Another thread's append may have stopped the writer in the meantime.
         LedgerException stopped = stopped();
@@ -407,7 +419,8 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopSt
             // A large entry is always sent alone, so a result for several entries is never about an oversized one.
             long entry = to - from == 1 ? entries[from] : -1;
             String requestError = failure == null ? null : failure.getMessage();
-            Runnable report = () -> protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, requestError);
+            Runnable report =
+                    () -> protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, requestError);
             event(() -> oversizedEntries.onAddResult(bookie, slot, tenure, entry, failure, report));
         }
     }
@@ -734,7 +747,8 @@ return closedOrFailed.outcome() == Outcome.NOT_APPLIED ? closedOrFailed : loopSt
 
     LedgerException loopStoppedFailure(Outcome outcome) {
         return new LedgerException.HandleClosed(
-                outcome, "ledger %s: the client was closed, and its loop %s has stopped".formatted(ledger, loop.name()));
+                outcome,
+                "ledger %s: the client was closed, and its loop %s has stopped".formatted(ledger, loop.name()));
     }
 
     /** Submits {@code task} to the loop. Returns false if the loop has stopped. */

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriterFailure {
     private final Function<Outcome, LedgerException> factory;
-private final LedgerException unknown;
+    private final LedgerException unknown;
     private final LedgerException applied;
     private final LedgerException notApplied;
 
     private WriterFailure(Function<Outcome, LedgerException> why) {
         this.factory = why;
-this.unknown = why.apply(Outcome.UNKNOWN);
+        this.unknown = why.apply(Outcome.UNKNOWN);
         this.applied = why.apply(Outcome.APPLIED);
         this.notApplied = why.apply(Outcome.NOT_APPLIED);
     }
