@@ -23,13 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks all bookies of the last fragment for the last confirmed id, and answers once so many have that no ack quorum is left out, or else with the first
- * that is above what the reader knows (R63). Belongs to the reader's loop; one query.
+ * One query for a ledger's LAC, sent to all bookies of the last fragment (R63). It completes when the responding
+ * bookies intersect every ack quorum or, in the fast mode, at the first response above a known LAC.
+ *
+ * <p>Thread safety: confined to the reader's loop.
  */
 final class LacQuery {
     private static final Logger LOG = LoggerFactory.getLogger(LacQuery.class);
 
-    /** In place of a known id: what no ack quorum is left out of. */
+    /** Passed instead of a known LAC to wait for responses that intersect every ack quorum. */
     static final long ALL = Long.MAX_VALUE;
 
     private final LedgerId ledger;
@@ -39,7 +41,7 @@ final class LacQuery {
     private final ReadMeters meters;
     private final Promise<Long> result;
 
-    /** One bit for each slot that told. */
+    /** A bit mask of the slots that gave a valid response. */
     private long covered;
 
     private int answers;
@@ -55,9 +57,11 @@ final class LacQuery {
     }
 
     /**
-     * The highest confirmed id that the bookies of the last fragment know, −1 if none; fails with ReadFailed if too few answer.
+     * Reads the highest LAC that the bookies of the last fragment know, which is -1 if there is none. Fails with
+     * {@code ReadFailed} if too few bookies respond.
      *
-     * @param known the first answer above it will do, and if there is none the answer of one bookie; or {@link #ALL}
+     * @param known {@link #FULL_COVERAGE}, or a known LAC. With a known LAC, the first higher response completes the
+     *     query; if there is none, one valid response is enough once all bookies have responded or failed.
      */
     static Promise<Long> ask(
             LedgerId ledger, LedgerMetadata record, long known, EntryDigest digest, ClientLoop home, Loop loop) {
@@ -83,7 +87,7 @@ final class LacQuery {
         answers++;
         if (answer == null) {
             LOG.debug(
-                    "ledger={} bookie={} did not tell its last confirmed id: {}",
+                    "ledger={} bookie={} did not return its LAC: {}",
                     ledger,
                     bookie,
                     String.valueOf(failure));
@@ -97,17 +101,20 @@ final class LacQuery {
         boolean last = answers == replication.ensemble();
         boolean enough = known == ALL ? replication.covers(covered) : best > known || last && covered != 0;
         if (enough) {
-            // again is harmless
+            // Later responses complete the promise again, which has no effect.
             result.complete(best);
         } else if (last) {
             result.completeExceptionally(new LedgerException.ReadFailed(
-                    "the last confirmed entry of ledger %s is unknown: too few of its bookies answered; try again"
+                    "the last confirmed entry of ledger %s is unknown: too few of its bookies responded; try again"
                             .formatted(ledger),
                     null));
         }
     }
 
-    /** Takes what is valid; false if something was not. */
+    /**
+     * Verifies the explicit LAC and the last entry of a response, and uses the valid ones. Returns false if either is
+     * corrupt.
+     */
     private boolean learn(BookieId bookie, Response.ReadLac answer) {
         boolean valid = true;
         ByteBuf packet = answer.lacBody();

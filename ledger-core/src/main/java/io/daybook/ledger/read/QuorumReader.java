@@ -28,9 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The reader that applications hold. {@link TailWatch} knows how far the ledger can be read and waits for more, {@link RangeReader} reads what is there.
+ * The implementation of {@link LedgerReader}. {@link TailWatch} tracks how far the ledger can be read and waits for new
+ * entries, and {@link RangeReader} reads the existing ones.
  *
- * <p><b>Threads.</b> All state belongs to {@link #loop()}; calls from elsewhere are handed over. Promises complete on the loop.
+ * <p>Thread safety: the state is confined to {@link #loop()}, where promises also complete. Calls from other threads
+ * are submitted to that loop.
  */
 public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumReader.class);
@@ -42,7 +44,8 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     private final EntryDigest digest;
     private final TailWatch tail;
     private final ReplicaReader replicas;
-    private final Set<Promise<?>> pending = new LinkedHashSet<>(); // results that callers wait for
+    // The results of the calls in flight.
+    private final Set<Promise<?>> pending = new LinkedHashSet<>();
     private boolean handleClosed;
 
     private QuorumReader(
@@ -58,7 +61,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         isolated.onFailure(this::onBroken);
     }
 
-    /** A reader of the ledger whose record was read as {@code record}. On the home loop. */
+    /** Opens a reader with the given ledger metadata. Must be called on the loop of {@code clientLoop}. */
     public static QuorumReader open(
             LedgerId ledger, Versioned<LedgerMetadata> record, Password password, String decisions, ClientLoop home) {
         QuorumReader reader = new QuorumReader(ledger, record, password, decisions, home);
@@ -138,8 +141,8 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     @Override
     public CompletableFuture<LedgerEntries> readBatch(long first, int countMax, long bytesMax) {
-        Check.argument(first >= 0, "there is no entry %s: ids start at 0", first);
-        Check.argument(countMax >= 1, "a batch of at most %s entries holds nothing", countMax);
+        Check.argument(first >= 0, "the first entry id is %s but must be 0 or more", first);
+        Check.argument(countMax >= 1, "countMax is %s but must be at least 1", countMax);
         return onLoop(result -> {
             if (first > lastAddConfirmed()) {
                 result.completeExceptionally(beyond(first));
@@ -165,7 +168,8 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     @Override
     public CompletableFuture<Poll> poll(long entry, Duration timeout) {
-        Duration wait = Duration.ofNanos(Deadline.nanos(timeout)); // whatever length was given
+        // Clamps the timeout, so that a very long one cannot overflow.
+        Duration wait = Duration.ofNanos(Deadline.nanos(timeout));
         return onLoop(result -> {
             if (entry <= lastAddConfirmed() || closed()) {
                 result.complete(new Poll(lastAddConfirmed(), closed(), null));
@@ -185,7 +189,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         try {
             loop.run(() -> shut("the reader of ledger %s was closed".formatted(ledger)));
         } catch (RejectedExecutionException loopEnded) {
-            LOG.debug("ledger={} the loop {} has ended before its reader", ledger, loop.name());
+            LOG.debug("ledger={} the loop {} stopped before its reader was closed", ledger, loop.name());
         }
     }
 
@@ -234,15 +238,15 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         } catch (RejectedExecutionException loopEnded) {
             return CompletableFuture.failedFuture(new LedgerException.HandleClosed(
                     Outcome.NOT_APPLIED,
-                    "ledger %s: the client was closed, its loop %s has ended".formatted(ledger, loop.name())));
+                    "ledger %s: the client was closed, and its loop %s has stopped".formatted(ledger, loop.name())));
         }
         return result;
     }
 
     private static void checkRange(long first, long last) {
-        Check.argument(first >= 0 && first <= last, "entries %s to %s are no range", first, last);
+        Check.argument(first >= 0 && first <= last, "entries %s to %s are not a valid range", first, last);
         Check.argument(
-                last - first < 1 << 24, "entries %s to %s are too many for one read; read in parts", first, last);
+                last - first < 1 << 24, "entries %s to %s are too many for one read; read them in smaller ranges", first, last);
     }
 
     private LedgerException beyond(long entry) {
@@ -250,7 +254,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
                 closed()
                         ? "ledger %s ends at entry %s, there is no entry %s"
                                 .formatted(ledger, lastAddConfirmed(), entry)
-                        : "entry %s of ledger %s is not confirmed yet, the last one known is %s; poll for it"
+                        : "entry %s of ledger %s is not confirmed yet, the last known confirmed entry is %s; poll for it"
                                 .formatted(entry, ledger, lastAddConfirmed()));
     }
 }

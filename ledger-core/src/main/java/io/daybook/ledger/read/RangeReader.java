@@ -11,10 +11,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one range of entries: asks a {@link ReplicaReader} for several pieces at a time, with the bytes in flight bounded by what entries have weighed so
- * far, and delivers them in order. Belongs to the reader's loop.
+ * Reads one range of entries. It splits the range into several concurrent {@link ReplicaReader} requests, limits the
+ * bytes in flight based on the average entry size so far, and returns the entries in order.
  *
- * <p><b>Buffers.</b> Owns the entries that have come until its promise completes with them; a failure releases them.
+ * <p>This object owns the received entries until its promise completes with them, and releases them on failure.
+ * Confined to the reader's loop.
  */
 final class RangeReader {
     private static final int ANSWER_BYTES_MAX = 2 << 20;
@@ -29,16 +30,19 @@ final class RangeReader {
     private final @Nullable LedgerEntry[] found;
     private final Promise<LedgerEntries> result;
 
-    /** What came back short. */
+    /** The ranges that partial responses left out, which must be requested again. */
     private final ArrayList<Gap> gaps = new ArrayList<>();
 
-    /** Lowest entry never asked for. */
+    /** The lowest entry id that has not been requested yet. */
     private long nextNew;
 
-    /** Reading stops here; lowered when an entry after the first fails in a way that {@link #endsRange} accepts. */
+    /**
+     * The last entry to read. It is lowered when an entry after the first fails in a way that {@link #endsRange}
+     * accepts.
+     */
     private long end;
 
-    /** Entries in flight. */
+    /** The number of entries that are requested and not yet received. */
     private long asked;
 
     private int arrived;
@@ -67,9 +71,10 @@ final class RangeReader {
     }
 
     /**
-     * Reads entries {@code first} to {@code last}.
+     * Reads entries {@code first} to {@code last}, inclusive.
      *
-     * @param mayEndEarly an entry that no bookie has ends the range instead of failing it, unless it is the first or confirmed (R63c)
+     * @param mayEndEarly whether an unconfirmed entry that no bookie has ends the range instead of failing the read;
+     *     the first entry is always required (R63c)
      */
     static void read(
             ReplicaReader replicas,
@@ -80,11 +85,12 @@ final class RangeReader {
             Promise<LedgerEntries> result) {
         Predicate<@Nullable LedgerException> endsRange =
                 failure -> mayEndEarly && failure instanceof LedgerException.NoSuchEntry;
-        new RangeReader(replicas, first, last, Long.MAX_VALUE, endsRange, config, result).ask();
+        new RangeReader(replicas, first, last, Long.MAX_VALUE, endsRange, config, result).requestMore();
     }
 
     /**
-     * Reads entry {@code first} and as many behind it, to at most {@code last}, as fit into {@code bytesMax}: in one answer of one bookie where that has them all.
+     * Reads entry {@code first} and as many following entries, up to {@code last}, as fit into {@code bytesMax}. Uses a
+     * single request if one bookie has them all.
      */
     static void readBatch(
             ReplicaReader replicas,
@@ -95,7 +101,7 @@ final class RangeReader {
             Promise<LedgerEntries> result) {
         int stride = replicas.stride(first);
         if (stride != 1) {
-            // not many where each needs a request of its own
+            // Read fewer entries if each needs its own request.
             long countMax = stride == 0 ? 256 : 1 << 16;
             long fitting = Math.max(1, Math.min(countMax, bytesMax / Math.max(1, replicas.payloadBytes())));
             // The entries before an unreadable one are delivered. The next batch starts with that entry and fails.
@@ -107,7 +113,7 @@ final class RangeReader {
                             failure -> true,
                             config,
                             result)
-                    .ask();
+                    .requestMore();
             return;
         }
         long bytes = Math.min(bytesMax, config.payloadBytesMax());
@@ -122,13 +128,13 @@ final class RangeReader {
 
     private static void deliver(List<LedgerEntry> entries, Promise<LedgerEntries> result) {
         if (!result.complete(new LedgerEntries(entries))) {
-            // the caller gave up waiting
+            // The caller cancelled the read.
             entries.forEach(LedgerEntry::close);
         }
     }
 
-    /** Asks for as much as may be in flight; ends the read when all has come. */
-    private void ask() {
+    /** Sends requests up to the read-ahead limit, and completes the read when all entries have arrived. */
+    private void requestMore() {
         if (asking) {
             return;
         }
@@ -145,14 +151,14 @@ final class RangeReader {
         }
         asking = false;
         if (result.isDone()) {
-            // the caller gave up waiting
+            // The caller cancelled the read.
             release(first);
         } else if (arrived == end - first + 1) {
             complete();
         }
     }
 
-    /** Asks for the next entries, in a striped ledger by as many questions as it has slots. */
+    /** Requests the next entries. A striped ledger needs one request per slot. */
     private void askOn() {
         long from = nextNew;
         int stride = replicas.stride(from);
@@ -162,7 +168,7 @@ final class RangeReader {
             return;
         }
         long span = stride * piece();
-        // no small rest
+        // Include a small remainder instead of leaving it for another request.
         long to = end - from < span + span / 2 ? end : from + span - 1;
         to = Math.min(to, replicas.fragmentEnd(from));
         nextNew = to + 1;
@@ -171,7 +177,7 @@ final class RangeReader {
         }
     }
 
-    /** Asks for what came back short, or for the first part of it if it has turned out to be more than one answer holds. */
+    /** Requests a gap again. If the gap is too large for one response, requests its first part and queues the rest. */
     private void askAgain(Gap gap) {
         int stride = replicas.stride(gap.first) == 0 ? 0 : gap.stride;
         long to = Math.min(gap.last, gap.first + stride * (piece() - 1));
@@ -182,12 +188,12 @@ final class RangeReader {
         ask(gap.first, gap.stride, to);
     }
 
-    /** Entries that are asked for in one answer: several are in flight. */
+    /** Returns the number of entries to request at a time, which is about half of what a response can hold. */
     private long piece() {
         return Math.max(1, answerBytesMax / 2 / weight());
     }
 
-    /** What an entry takes in an answer, bytes. */
+    /** Estimates the size of one entry in a response, in bytes. */
     private long weight() {
         return ReplicaReader.RECORD_OVERHEAD + (arrived == 0 ? replicas.payloadBytes() : arrivedBytes / arrived);
     }
@@ -201,13 +207,13 @@ final class RangeReader {
                 entries.forEach(this::keep);
                 long next = from + (long) entries.size() * stride;
                 if (next <= Math.min(to, end)) {
-                    // the answer was full, or the bookie has a hole
+                    // The response was full, or the bookie lacks the next entry.
                     gaps.add(new Gap(next, stride, Math.min(to, end)));
                 }
-                ask();
+                requestMore();
             } else if (from > first && endsRange.test(failure)) {
                 endBefore(from);
-                ask();
+                requestMore();
             } else {
                 release(first);
                 result.completeExceptionally(failure);
@@ -234,7 +240,7 @@ final class RangeReader {
         }
     }
 
-    /** Delivers what has come: all of it, or the first entry and as many more as fit. */
+    /** Completes the read with the first entry and as many further entries as fit into the byte limit. */
     private void complete() {
         List<LedgerEntry> entries = new ArrayList<>(arrived);
         long bytes = 0;
@@ -265,6 +271,6 @@ final class RangeReader {
         }
     }
 
-    /** Entries that were asked for and did not come. */
+    /** Entries that were requested but not returned. */
     private record Gap(long first, int stride, long last) {}
 }

@@ -30,18 +30,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads entries in one answer of one bookie: of the best replica, as {@link ReplicaSelector} has it, the next one after an error, a second one when the first is
- * slow. If none has the first entry the ledger's record is looked up, and what it says now is tried once (R62). Belongs to the reader's loop.
+ * Reads entries with one request to one bookie, and falls back to other replicas. It starts with the bookie that
+ * {@link ReplicaSelector} prefers, moves to the next after an error, and sends a speculative read when a bookie is
+ * slow. If no bookie returns the first entry, it refreshes the ledger's metadata and retries once if the ensemble has
+ * changed (R62).
  *
- * <p>Several entries come in one answer by a strided read where every bookie announces it, also of a striped ledger, where the entries of one answer are an
- * ensemble's size apart; else by a stock batch read where the ensemble is the write set; else each comes alone.
+ * <p>One response can carry several entries in two ways. A strided read works if every bookie advertises it; in a
+ * striped ledger its entries are one ensemble size apart. BookKeeper's batch read works if the ledger is not striped.
+ * Otherwise each entry needs its own request.
  *
- * <p><b>Buffers.</b> The caller owns the entries it is given; those of one answer share its memory.
+ * <p>The caller owns the returned entries, which share the memory of their response. Confined to the reader's loop.
  */
 final class ReplicaReader {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaReader.class);
 
-    /** What an entry takes in an answer beside its payload, about, bytes. */
+    /** The approximate size of an entry in a response beyond its payload, in bytes. */
     static final int RECORD_OVERHEAD = 64;
 
     private final LedgerId ledger;
@@ -53,14 +56,14 @@ final class ReplicaReader {
     private final ReplicaSelector replicas;
     private final Set<Read> open = new LinkedHashSet<>();
 
-    /** Until a bookie hangs up on one. */
+    /** Whether to use BookKeeper's batch read. Cleared if one gets no response before any has succeeded. */
     private boolean stockBatches;
 
     private boolean stockBatchAnswered;
 
     private long payloadBytes = 1024;
 
-    /** Set while reads are open: looks for late ones. */
+    /** The timer that checks for slow reads. Set while reads are in flight. */
     private Loop.@Nullable Timer timer;
 
     private long timerAtNanos;
@@ -77,7 +80,10 @@ final class ReplicaReader {
                 && home.config().usesV2();
     }
 
-    /** How far the entries of one answer are apart where {@code entry} is: 1, in a striped ledger the ensemble's size; 0 where each needs a request of its own. */
+    /**
+     * Returns the distance between the entry ids of one response, in the fragment of {@code entry}: 1, or the ensemble
+     * size for a striped ledger. Returns 0 if each entry needs its own request.
+     */
     int stride(long entry) {
         if (stockBatches) {
             return 1;
@@ -90,7 +96,10 @@ final class ReplicaReader {
         return replication.ensemble() == replication.writeQuorum() ? 1 : replication.ensemble();
     }
 
-    /** Last entry of the fragment that holds {@code entry}; Long.MAX_VALUE for the last one. */
+    /**
+     * Returns the last entry id of the fragment that contains {@code entry}, or {@code Long.MAX_VALUE} for the last
+     * fragment.
+     */
     long fragmentEnd(long entry) {
         for (Fragment fragment : tail.metadata().fragments()) {
             if (fragment.firstEntry() > entry) {
@@ -100,17 +109,18 @@ final class ReplicaReader {
         return Long.MAX_VALUE;
     }
 
-    /** Bytes of payload that an entry has, going by the last ones. */
+    /** Returns a moving average of the payload size of recent entries, in bytes. */
     long payloadBytes() {
         return payloadBytes;
     }
 
     /**
-     * Reads entries {@code first}, {@code first + stride}, … to at most {@code last}, which are in one fragment.
+     * Reads entries {@code first}, {@code first + stride}, and so on up to {@code last}, which must be in one fragment.
      *
-     * @param stride as {@link #stride} tells, or 1 with {@code last} equal to {@code first}
-     * @param bytesMax of the answer; the first entry always comes
-     * @param result gets one or more of them without a gap, or why the first could not be read; never inside this call
+     * @param stride the result of {@link #stride}, or 1 if {@code last} equals {@code first}
+     * @param bytesMax the size limit of the response; the first entry is returned even if it is larger
+     * @param result receives one or more of the entries without a gap, or the reason why the first could not be read;
+     *     it is never called from inside this method
      */
     void read(
             long first,
@@ -121,7 +131,7 @@ final class ReplicaReader {
         start(new Read(first, stride, last, bytesMax, result, false));
     }
 
-    /** Ends all reads with {@code why}. */
+    /** Fails all reads in flight with {@code why}. */
     void close(LedgerException why) {
         cancelTimer();
         for (Read read : new ArrayList<>(open)) {
@@ -135,9 +145,9 @@ final class ReplicaReader {
         watchForLateReads();
     }
 
-    // ---- late answers
+    // ---- speculative reads
 
-    /** Looks at the open reads about twice within the time that a bookie has. */
+    /** Schedules a check for slow reads, about twice per hedge delay. */
     private void watchForLateReads() {
         if (open.isEmpty()) {
             return;
@@ -145,7 +155,7 @@ final class ReplicaReader {
         long delay = replicas.delayNanos();
         long at = loop.clock().nanos() + delay / 2 + 1;
         if (timer != null && timerAtNanos - at > delay) {
-            // set when less was known
+            // The timer was set when the hedge delay was much longer.
             cancelTimer();
         }
         if (timer == null) {
@@ -173,7 +183,9 @@ final class ReplicaReader {
         watchForLateReads();
     }
 
-    /** One call of {@link #read} and where it stands: ask, verify, ask the next. */
+    /**
+     * The state of one {@link #read} call, which tries one bookie after another until a response passes verification.
+     */
     private final class Read {
         private final long first;
         private final int stride;
@@ -185,7 +197,11 @@ final class ReplicaReader {
         private final ReplicaSelector.Search search;
         private long answeredNanos;
 
-        /** @param lookedUp whether the ledger's record was looked up for it */
+        /**
+         * Creates the read.
+         *
+         * @param metadataRefreshed whether the ledger's metadata was already refreshed for this read
+         */
         Read(
                 long first,
                 int stride,
@@ -241,11 +257,11 @@ final class ReplicaReader {
                             onAnswer(bookie, answer);
                         } else if (request instanceof Request.BatchRead && !stockBatchAnswered && open.remove(this)) {
                             LOG.debug(
-                                    "ledger={} bookie={} no answer to a batch read, single reads from now on: {}",
+                                    "ledger={} bookie={} no response to a batch read, using single reads from now on: {}",
                                     ledger,
                                     bookie,
                                     String.valueOf(failure));
-                            // a bookie that does not know them hangs up
+                            // A bookie that does not support batch reads closes the connection.
                             stockBatches = false;
                             start(new Read(first, 1, first, bytesMax, result, lookedUp));
                         } else {
@@ -256,7 +272,7 @@ final class ReplicaReader {
 
         private void onAnswer(BookieId bookie, Response answer) {
             if (!open.contains(this)) {
-                // another bookie was faster
+                // Another bookie responded first.
                 answer.release();
                 return;
             }
@@ -266,7 +282,7 @@ final class ReplicaReader {
                     search.absent(bookie);
                     askNext();
                 } else {
-                    onUnknown(bookie, "answered " + answer.status());
+                    onUnknown(bookie, "responded with " + answer.status());
                 }
                 return;
             }
@@ -285,17 +301,20 @@ final class ReplicaReader {
                 home.meters().onDamaged();
             }
             if (!entries.isEmpty()) {
-                // what stands behind a damaged entry is left to another answer
+                // The entries after a corrupt one are left to a later request.
                 deliver(entries);
             } else if (damage != null) {
                 search.damaged(bookie);
                 askNext();
             } else {
-                onUnknown(bookie, "answered with nothing");
+                onUnknown(bookie, "responded without an entry");
             }
         }
 
-        /** Moves the entries of {@code answer} that are wanted into {@code entries}, up to the first that is not as it was written; releases the rest. */
+        /**
+         * Verifies the requested entries of {@code response} and moves them into {@code entries}, stopping at the first
+         * corrupt one. Releases the rest.
+         */
         private void unpack(Response answer, ArrayList<LedgerEntry> entries) {
             if (answer instanceof Response.StridedRead many && many.records() != null) {
                 entries.ensureCapacity(Math.min(many.count(), 1 << 16));
@@ -305,7 +324,7 @@ final class ReplicaReader {
                         entries.add(digest.unpack(ledger.value(), id, walk.body()));
                     }
                 } finally {
-                    // the entries keep their parts
+                    // The entries retain their own slices.
                     many.release();
                 }
             } else if (answer instanceof Response.BatchRead many) {
@@ -331,7 +350,7 @@ final class ReplicaReader {
                 bytes += entry.payload().readableBytes();
                 confirmed = Math.max(confirmed, entry.lastAddConfirmed());
             }
-            // eight entries tell enough to forget those before them
+            // Update the moving average. A response with eight or more entries replaces it completely.
             int count = Math.min(8, entries.size());
             payloadBytes = (payloadBytes * (8 - count) + bytes / entries.size() * count) / 8;
             tail.confirmed(confirmed);
@@ -341,10 +360,10 @@ final class ReplicaReader {
         }
 
         private void onUnknown(BookieId bookie, String why) {
-            // also when another bookie was faster: the next read shall know
+            // Mark the bookie as slow even if another has already responded, so that the next read avoids it.
             home.slow().admit(bookie, why);
             if (open.contains(this)) {
-                LOG.debug("ledger={} entry={} bookie={} cannot be read there: {}", ledger, first, bookie, why);
+                LOG.debug("ledger={} entry={} bookie={} read failed: {}", ledger, first, bookie, why);
                 search.unknown(bookie);
                 askNext();
             }
@@ -357,7 +376,7 @@ final class ReplicaReader {
             }
         }
 
-        // ---- an entry that none of its bookies delivered
+        // ---- no bookie returned the entry
 
         private void onNowhere() {
             if (lookedUp) {
@@ -366,7 +385,7 @@ final class ReplicaReader {
             }
             Futures.whenDone(tail.lookedUp(), loop, (fresh, failure) -> {
                 if (failure != null && search.certain()) {
-                    // the record may be an old one
+                    // The metadata may be stale, so the entry cannot be declared lost.
                     fail(unsure(failure));
                 } else if (tail.metadata().fragmentOf(first).equals(fragment)) {
                     fail(missing());
@@ -380,7 +399,7 @@ final class ReplicaReader {
             return failure instanceof LedgerException.NoSuchLedger gone
                     ? gone
                     : new LedgerException.ReadFailed(
-                            "entry %s of ledger %s is on none of the bookies that were known to have it, and where it is now cannot be looked up (%s); try again"
+                            "entry %s of ledger %s is on none of the bookies that were known to have it, and the ledger's metadata cannot be refreshed (%s); try again"
                                     .formatted(first, ledger, failure.getMessage()),
                             failure);
         }
@@ -394,17 +413,17 @@ final class ReplicaReader {
             }
             if (first > tail.lastAddConfirmed()) {
                 return new LedgerException.NoSuchEntry(
-                        "entry %s of ledger %s is not there, and not confirmed".formatted(first, ledger));
+                        "entry %s of ledger %s is not confirmed, and no bookie has it".formatted(first, ledger));
             }
             LOG.error("ledger={} entry={} is confirmed and lost: {}", ledger, first, search);
             home.meters().onLost();
             noteLoss();
             return new LedgerException.DataLost(
-                    "entry %s of ledger %s is lost although it was confirmed (bookies: %s); look for its disks, then force a repair"
+                    "entry %s of ledger %s is lost although it was confirmed (bookies: %s); try to restore the bookies' disks, then force a repair"
                             .formatted(first, ledger, search));
         }
 
-        /** Has somebody who repairs look for the first entry (R62). */
+        /** Stores repair hints for the lost entry, so that auto-recovery searches for it (R62). */
         private void noteLoss() {
             List<RepairHint> hints = new ArrayList<>();
             for (int i = 0; i < replication.writeQuorum(); i++) {
@@ -414,7 +433,7 @@ final class ReplicaReader {
             }
             Futures.whenDone(home.metadata().hints().add(ledger, hints, loop), loop, (noted, failure) -> {
                 if (failure != null) {
-                    LOG.warn("ledger={} entry={} its loss was not noted: {}", ledger, first, failure.getMessage());
+                    LOG.warn("ledger={} entry={} could not store a repair hint for the lost entry: {}", ledger, first, failure.getMessage());
                 }
             });
         }

@@ -30,21 +30,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far a ledger can be read, and what waits for more: its record, followed by a watch until the ledger is closed, and the last entry known to be
- * confirmed.
+ * Tracks how far a ledger can be read, and serves the callers that wait for new entries. It watches the ledger's
+ * metadata until the ledger is closed, and keeps the highest known LAC.
  *
- * <p>While somebody waits, a long poll is parked at one bookie of the write set, and after a while at a second one, since the first may be the one that falls
- * behind (R63a). All waiters of a reader share it. A bookie that failed a read lately is asked only if all have, so that a dead one is met once in a while and
- * not in each turn; what it leaves unanswered is asked of the next one at once. A poll that does not end when the one beside it does is given up. After an
- * answer that brought nothing before its time the next question waits, longer each time until the end moves, so this never spins.
+ * <p>While any caller waits, one long poll is outstanding at a bookie of the next entry's write set. After a short
+ * delay a second bookie is polled too, because the first may be lagging (R63a). All waiters of the reader share these
+ * polls.
  *
- * <p><b>Threads.</b> Belongs to the reader's loop; {@link #metadata}, {@link #closed} and {@link #lastAddConfirmed} answer anywhere.
+ * <ul>
+ *   <li>A bookie that recently failed a read is polled only if all others have failed too. When a poll fails, the next
+ *       healthy bookie is polled immediately.
+ *   <li>If one poll times out normally and the other does not return soon after, the other is abandoned.
+ *   <li>After a response that arrives early without progress, the next poll is delayed with exponential backoff until
+ *       the LAC advances, which prevents a busy loop.
+ * </ul>
+ *
+ * <p>Thread safety: confined to the reader's loop, except that {@link #metadata}, {@link #closed} and
+ * {@link #lastAddConfirmed} may be called from any thread.
  */
 final class TailWatch {
     private static final Logger LOG = LoggerFactory.getLogger(TailWatch.class);
     private static final int WAITERS_MAX = 1024;
 
-    /** Then another bookie is asked. */
+    /** How long a bookie holds a long poll before it responds without progress. */
     private static final Duration PARK = Duration.ofSeconds(2);
 
     private static final Duration SECOND_AFTER = Duration.ofMillis(20);
@@ -57,14 +65,14 @@ final class TailWatch {
     private final ClientLoop home;
     private final Loop loop;
 
-    // written on the loop
+    // These two fields are written only on the loop.
     private volatile Versioned<LedgerMetadata> record;
     private volatile long lastAddConfirmed;
 
     private MetaStore.@Nullable Watch watch;
     private boolean lookingUp;
 
-    /** The look-up that follows the one that runs. */
+    /** The linearizable read that starts after the one in flight, or null if none is waiting. */
     private @Nullable Promise<Void> nextLookUp;
 
     private boolean refreshing;
@@ -72,30 +80,33 @@ final class TailWatch {
 
     private final List<Waiter> waiters = new ArrayList<>();
 
-    /** Polls of earlier rounds are stale; a round ends when the tail moved or the bookies changed. */
+    /**
+     * The current polling round. A round ends when the LAC advances or the ensemble changes, and its polls become
+     * stale.
+     */
     private int round;
 
-    /** Polls of this round that are out. */
+    /** The number of polls of this round that are in flight. */
     private int parked;
 
-    /** Which slot of the write set is next. */
+    /** The index in the write set of the bookie to poll next. */
     private int turn;
 
     /** The first poll of this round. */
     private @Nullable Asked first;
 
-    /** The poll beside it. */
+    /** The second poll of this round. */
     private @Nullable Asked second;
 
     private Duration spacing = SPACING;
 
-    /** The pause, or the wait for the second poll to begin or to end. */
+    /** The pending timer: a backoff, the delay before the second poll, or the timeout of the remaining poll. */
     private Loop.@Nullable Timer timer;
 
-    /** Why nothing more is learned: the reader was closed, or the ledger deleted. */
+    /** Set when the watch has stopped, because the reader was closed or the ledger was deleted. */
     private @Nullable LedgerException ended;
 
-    /** The ledger whose record was read as {@code record}. */
+    /** Creates a watch that starts from the given metadata. */
     TailWatch(LedgerId ledger, Versioned<LedgerMetadata> record, EntryDigest digest, ClientLoop home, Loop loop) {
         LedgerMetadata metadata = record.value();
         this.ledger = ledger;
@@ -108,51 +119,54 @@ final class TailWatch {
         this.turn = Math.floorMod((int) ledger.value(), replication.writeQuorum());
     }
 
-    /** Every entry before the last fragment is confirmed (I14), although the bookies of that fragment may not know. */
+    /**
+     * Returns the entry before the last fragment. It is confirmed (I14), even if the bookies of that fragment do not
+     * know it.
+     */
     private static long confirmedBefore(LedgerMetadata open) {
         return open.lastFragment().firstEntry() - 1;
     }
 
-    // ---- what is known of the end
+    // ---- metadata and LAC
 
-    /** The newest record known. */
+    /** Returns the latest known metadata. */
     LedgerMetadata metadata() {
         return record.value();
     }
 
-    /** Whether the end is final. */
+    /** Returns whether the ledger is known to be closed. */
     boolean closed() {
         return metadata().closed();
     }
 
-    /** Highest id known to be confirmed; the last entry once closed; −1 if none. */
+    /** Returns the highest known LAC, or -1 if there is none. For a closed ledger it is the last entry. */
     long lastAddConfirmed() {
         return lastAddConfirmed;
     }
 
-    /** {@code entry} was confirmed, says somebody who must know. */
+    /** Raises the known LAC to {@code entry}, without notifying the waiters. */
     void confirmed(long entry) {
         if (!closed() && entry > lastAddConfirmed) {
             lastAddConfirmed = entry;
         }
     }
 
-    /** As {@link #confirmed}; also tells those who wait. */
+    /** Raises the known LAC to {@code entry} and notifies the waiters. */
     void learned(long entry) {
         confirmed(entry);
         satisfy(null);
     }
 
-    /** Follows from now on, unless the end is final already. */
+    /** Starts watching the ledger's metadata, unless the ledger is closed. */
     void follow() {
         if (!closed() && ended == null) {
             watch = home.metadata().watch(ledger, this::refresh, loop);
-            // what changed between the read and the watch
+            // Pick up any change between the initial read and the start of the watch.
             refresh();
         }
     }
 
-    /** Reads the record again soon; calls in between share one read. */
+    /** Rereads the metadata in the background. Calls during a read are coalesced into one further read. */
     void refresh() {
         if (ended != null || closed()) {
             return;
@@ -165,8 +179,8 @@ final class TailWatch {
         Futures.whenDone(home.metadata().read(ledger, loop), loop, (found, failure) -> {
             refreshing = false;
             if (failure != null) {
-                // the watch calls again
-                LOG.debug("ledger={} its record cannot be read now: {}", ledger, failure.getMessage());
+                // The watch will trigger another refresh.
+                LOG.debug("ledger={} its metadata cannot be read now: {}", ledger, failure.getMessage());
             } else {
                 adopt(found);
             }
@@ -177,7 +191,9 @@ final class TailWatch {
         });
     }
 
-    /** Completes once the end that the record tells is as new as this call; fails as the metadata store says. */
+    /**
+     * Rereads the metadata linearizably, unless the ledger is known to be closed and its last entry is therefore final.
+     */
     Promise<Void> refreshed() {
         if (!closed()) {
             return lookedUp();
@@ -187,7 +203,10 @@ final class TailWatch {
         return done;
     }
 
-    /** Completes once the record is as new as this call; repair changes fragments of a closed one, too. Calls while a look-up runs share the next one. */
+    /**
+     * Rereads the metadata linearizably, even if the ledger is closed, because repairs can still change its fragments.
+     * Calls during a read share the next read.
+     */
     Promise<Void> lookedUp() {
         Promise<Void> done = nextLookUp != null ? nextLookUp : loop.promise();
         if (lookingUp) {
@@ -210,7 +229,7 @@ final class TailWatch {
                 adopt(found);
                 done.complete(null);
             }
-            // those who asked for it inside the completion share it, too
+            // Callbacks of the completed read may have requested the next one too.
             Promise<Void> next = nextLookUp;
             nextLookUp = null;
             lookingUp = false;
@@ -236,7 +255,7 @@ final class TailWatch {
         boolean moved = !found.value().lastFragment().equals(metadata().lastFragment());
         record = found;
         if (found.value().closed()) {
-            // final (R60)
+            // The last entry is final (R60).
             lastAddConfirmed = found.value().lastEntry();
             unwatch();
         } else {
@@ -261,9 +280,9 @@ final class TailWatch {
         return new LedgerException.NoSuchLedger("ledger %s was deleted".formatted(ledger));
     }
 
-    // ---- waiting
+    // ---- long polls
 
-    /** Completes {@code promise} once {@code entry} is confirmed, the ledger is closed, or time is up. */
+    /** Completes {@code promise} when {@code entry} is confirmed, the ledger is closed, or the timeout expires. */
     void await(long entry, Duration timeout, Promise<Poll> promise) {
         if (ended != null) {
             promise.completeExceptionally(ended);
@@ -274,7 +293,7 @@ final class TailWatch {
         }
         if (waiters.size() == WAITERS_MAX) {
             promise.completeExceptionally(new LedgerException.ReadFailed(
-                    "ledger %s has %s polls waiting in one reader, the most allowed; wait for some of them"
+                    "ledger %s has %s polls waiting in one reader, which is the maximum; wait for some to complete"
                             .formatted(ledger, WAITERS_MAX),
                     null));
             return;
@@ -293,7 +312,7 @@ final class TailWatch {
         }
     }
 
-    /** Learns nothing more, and fails all waiters with {@code why}. */
+    /** Stops watching and polling, and fails all waiters with {@code why}. */
     void end(LedgerException why) {
         ended = why;
         unwatch();
@@ -347,7 +366,7 @@ final class TailWatch {
                 (answer, failure) -> {
                     asked.answered = true;
                     if (answer == null) {
-                        // in a stale round too: the next one shall know
+                        // Mark the bookie as slow even if this round is stale, so that the next round avoids it.
                         home.slow().admit(bookie, String.valueOf(failure));
                     }
                     onAnswer(ofRound, sent, known, answer);
@@ -362,7 +381,10 @@ final class TailWatch {
         }
     }
 
-    /** Whose turn it is, as a place in the write set of {@code entry}: whoever failed lately comes last, and nobody is asked beside itself. */
+    /**
+     * Returns the index in the write set of {@code entry} of the bookie to poll next. Bookies that failed recently come
+     * last, and the bookie of this round's first poll is skipped.
+     */
     private int next(Fragment fragment, long entry) {
         int copies = replication.writeQuorum();
         int lastResort = -1;
@@ -389,7 +411,8 @@ final class TailWatch {
         if (answer != null) {
             ByteBuf body = answer.body();
             if (answer.status() == Status.OK && body != null) {
-                entry = verified(known + 1, body); // takes it over
+                // This takes ownership of the body.
+                entry = verified(known + 1, body);
             } else {
                 answer.release();
             }
@@ -409,7 +432,8 @@ final class TailWatch {
         }
         satisfy(entry);
         if (!current || waiters.isEmpty() || round != ofRound) {
-            return; // stale, nobody waits, or a waiter that was told began a new round
+            // The poll is stale, no caller is waiting, or a waiter's callback has started a new round.
+            return;
         }
         if (moved) {
             nextRound();
@@ -427,7 +451,10 @@ final class TailWatch {
         }
     }
 
-    /** Verifies an entry and learns from it; null if it is damaged. Takes {@code body} over. */
+    /**
+     * Verifies an entry and raises the LAC from its header. Takes ownership of {@code body}. Returns null if the entry
+     * is corrupt.
+     */
     private @Nullable LedgerEntry verified(long entry, ByteBuf body) {
         try {
             LedgerEntry found = digest.unpack(ledger.value(), entry, body);
@@ -440,35 +467,44 @@ final class TailWatch {
         }
     }
 
-    /** The end moved, and the second one told: the first, unless it is about to tell as well, is asked last by the rounds that follow. */
+    /**
+     * Called when one poll reported progress while the other is still in flight. Marks the first poll's bookie as slow
+     * unless it responds shortly, so that later rounds poll it last.
+     */
     private void suspectFirst() {
         Asked suspect = first;
         if (suspect != null && !suspect.answered) {
             loop.schedule(SECOND_AFTER.toNanos(), () -> {
                 if (!suspect.answered) {
-                    home.slow().admit(suspect.bookie, "tells of the end later than others");
+                    home.slow().admit(suspect.bookie, "reports new entries later than other bookies");
                 }
             });
         }
     }
 
-    /** One poll has ended, {@code leftNanos} before its time was over: the other one, which began little before or after, must end soon after that. */
+    /**
+     * Called when one poll has timed out, {@code leftNanos} before its nominal deadline. The other poll started at
+     * about the same time, so it is abandoned unless it returns soon after that deadline.
+     */
     private void expectTheOther(long leftNanos) {
         cancelTimer();
         timer = loop.schedule(leftNanos + 2 * SECOND_AFTER.toNanos(), () -> {
             timer = null;
             Asked other = first != null && first.answered ? second : first;
             if (other != null) {
-                home.slow().admit(other.bookie, "does not end its polls");
+                home.slow().admit(other.bookie, "does not respond to long polls");
             }
             nextRound();
         });
     }
 
-    /** An answer before its time that brought nothing: fenced, unknown there, or no answer at all. */
+    /**
+     * Handles a poll that ended early without progress: the ledger is fenced, the bookie does not know it, or the
+     * request failed.
+     */
     private void onEmpty(boolean failed) {
         if (spacing.equals(SPACING)) {
-            // the first one in a row: of later changes the watch tells
+            // Refresh only for the first such response in a row. The watch reports later changes.
             refresh();
         }
         if (parked > 0) {
@@ -477,7 +513,8 @@ final class TailWatch {
         Fragment fragment = metadata().lastFragment();
         long entry = lastAddConfirmed + 1;
         if (failed && !home.slow().holds(bookie(fragment, entry, next(fragment, entry)))) {
-            park(); // ends: who fails is held
+            // Retry immediately. This terminates, because each bookie that fails is marked as slow.
+            park();
         } else {
             cancelTimer();
             timer = loop.schedule(spacing.toNanos(), () -> {
@@ -489,7 +526,10 @@ final class TailWatch {
         }
     }
 
-    /** Tells waiters whose entry is confirmed; {@code entry} goes along with the first that waits for it, else it is released. */
+    /**
+     * Completes the waiters whose entries are confirmed. Passes {@code entry} to the first waiter that wants it, or
+     * else releases it.
+     */
     private void satisfy(@Nullable LedgerEntry entry) {
         LedgerEntry along = entry;
         long known = lastAddConfirmed;
@@ -519,17 +559,18 @@ final class TailWatch {
         }
     }
 
-    /** One poll at a bookie. */
+    /** One long poll to a bookie. */
     private static final class Asked {
         final BookieId bookie;
-        boolean answered; // or failed
+        // Whether the poll has received a response or failed.
+        boolean answered;
 
         Asked(BookieId bookie) {
             this.bookie = bookie;
         }
     }
 
-    /** One poll of the application. */
+    /** One {@code poll} call of the application. */
     private static final class Waiter {
         final long entry;
         final Promise<Poll> promise;
@@ -540,7 +581,7 @@ final class TailWatch {
             this.promise = promise;
         }
 
-        /** Cancelled by the application; its timer is stopped, too. */
+        /** Returns whether the application has cancelled the call, and if so cancels its timer. */
         boolean givenUp() {
             if (promise.isDone()) {
                 cancelDeadline();

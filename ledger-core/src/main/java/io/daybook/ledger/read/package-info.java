@@ -1,6 +1,7 @@
 /**
- * Reading a ledger. {@code QuorumReader} knows its ledger's end by {@code TailWatch}, which waits for it to move, and reads ranges with
- * {@code RangeReader}, each answer through {@code ReplicaReader} from the bookie that {@code ReplicaSelector} names.
+ * The ledger reader. {@code QuorumReader} uses {@code TailWatch} to track the LAC and wait for new entries, and
+ * {@code RangeReader} to read ranges. Each request goes through {@code ReplicaReader} to a bookie that
+ * {@code ReplicaSelector} chooses. Numbers such as (R62) refer to the rules in docs/protocol.md.
  */
 @NullMarked
 package io.daybook.ledger.read;

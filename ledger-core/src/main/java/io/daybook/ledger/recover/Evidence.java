@@ -6,18 +6,18 @@ import io.daybook.ledger.LedgerException.Outcome;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.protocol.Status;
 
-/** What one reply to a fencing request proves (R47). */
+/** What one response to a fencing read proves about an entry (R47). */
 enum Evidence {
-    /** A copy whose digest is valid. */
+    /** The bookie returned a copy with a valid digest. */
     POSITIVE,
-    /** The bookie is certain to have none, and will not take one from the old writer any more. */
+    /** The bookie definitely lacks the entry, and will no longer accept it from the old writer. */
     NEGATIVE,
-    /** Nothing: an error, no answer, or a copy that fails its digest. */
+    /** The response proves nothing: it is an error, a timeout, or a copy with an invalid digest. */
     UNKNOWN,
-    /** We may not, or cannot, talk to this bookie: the recovery ends. */
+    /** The bookie denied access or does not support the protocol version, so the recovery fails. */
     FATAL;
 
-    /** The evidence of a reply that brought no copy; success without one proves nothing. */
+    /** Classifies a response that contains no valid copy. Status OK without a copy proves nothing. */
     static Evidence withoutCopy(Status status) {
         return switch (status) {
             case NO_SUCH_ENTRY, NO_SUCH_LEDGER -> NEGATIVE;
@@ -26,16 +26,16 @@ enum Evidence {
         };
     }
 
-    /** Why a recovery ends at a bookie whose answer is FATAL. */
+    /** Returns the failure of a recovery that received a {@link #FATAL} response. */
     static LedgerException refusal(Status status, LedgerId ledger, BookieId bookie) {
         return status == Status.UNAUTHORIZED
                 ? new LedgerException.Unauthorized(
                         Outcome.NOT_APPLIED,
-                        "%s refuses access to ledger %s: give the password it was created with"
+                        "%s denied access to ledger %s: use the password it was created with"
                                 .formatted(bookie, ledger))
                 : new LedgerException.ProtocolBroken(
                         Outcome.NOT_APPLIED,
-                        "recovery of ledger %s stopped: %s answered %s; its version does not fit this client"
+                        "recovery of ledger %s stopped: %s responded with %s; its version is not compatible with this client"
                                 .formatted(ledger, bookie, status),
                         null);
     }

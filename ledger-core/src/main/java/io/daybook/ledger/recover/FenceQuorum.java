@@ -10,19 +10,22 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which bookies of the last fragment have been fenced, the last entry that each has shown, and the highest confirmed id they knew: the fence step
- * of a recovery (R48). Counts only; belongs to one attempt.
+ * Tallies the responses of a recovery's fence step (R48): which bookies of the last fragment are fenced, the last entry
+ * that each returned, and the highest LAC in those entries. One instance serves one recovery attempt.
  */
 final class FenceQuorum {
     private final Replication replication;
     private final Fragment snapshot;
-    private final long[] copyIds; // last entry per slot, −1 if none
+    // The id of the last entry that each slot returned, or -1.
+    private final long[] copyIds;
     private final long[] copyLengths;
     private long best = -1;
-    private int largest; // bytes of a copy
+    // The size of the largest returned entry, in bytes.
+    private int largest;
 
     @SlotBits
-    private long answered; // failures included
+    // The slots that have responded or failed.
+    private long answered;
 
     @SlotBits
     private long fenced;
@@ -35,7 +38,7 @@ final class FenceQuorum {
         Arrays.fill(copyIds, -1);
     }
 
-    /** The fragment whose bookies are fenced. */
+    /** Returns the fragment whose bookies are being fenced. */
     Fragment snapshot() {
         return snapshot;
     }
@@ -44,7 +47,11 @@ final class FenceQuorum {
         return snapshot.bookies().get(slot);
     }
 
-    /** Counts the answer of a slot that has not answered before. Borrows {@code copy}, its last entry, which is there with POSITIVE only. */
+    /**
+     * Records the first response of a slot.
+     *
+     * @param copy the bookie's last entry, which is borrowed; null unless the evidence is POSITIVE
+     */
     void count(int slot, Evidence evidence, @Nullable ByteBuf copy) {
         answered |= 1L << slot;
         if (evidence == Evidence.POSITIVE || evidence == Evidence.NEGATIVE) {
@@ -66,32 +73,35 @@ final class FenceQuorum {
         return Long.bitCount(answered) == replication.ensemble();
     }
 
-    /** Whether no ack quorum can be formed any more without a fenced slot (R12). */
+    /**
+     * Returns whether every possible ack quorum includes a fenced slot, so that the old writer cannot confirm more
+     * entries (R12).
+     */
     boolean covers() {
         return replication.covers(fenced);
     }
 
-    /** Highest confirmed id of a valid copy, −1 if none. */
+    /** Returns the highest LAC in any valid returned entry, or -1 if there is none. */
     long best() {
         return best;
     }
 
-    /** The last entry that {@code slot} has shown, −1 if none. */
+    /** Returns the id of the last entry that {@code slot} returned, or -1 if there is none. */
     long shown(int slot) {
         return copyIds[slot];
     }
 
-    /** The last entry that any slot has shown, −1 if none. */
+    /** Returns the highest entry id that any slot returned, or -1 if there is none. */
     long lastShown() {
         return Arrays.stream(copyIds).max().orElse(-1);
     }
 
-    /** Bytes of the largest copy shown, 0 if none. */
+    /** Returns the size of the largest returned entry in bytes, or 0 if there is none. */
     int largest() {
         return largest;
     }
 
-    /** Cumulative length of {@code entry} if it was among the copies, else −1. */
+    /** Returns the ledger's cumulative length at {@code entry}, or -1 if no slot returned that entry. */
     long lengthOf(long entry) {
         for (int slot = 0; slot < copyIds.length; slot++) {
             if (copyIds[slot] == entry && entry >= 0) {
@@ -101,7 +111,7 @@ final class FenceQuorum {
         return -1;
     }
 
-    /** Slots as {@code 0 fenced, 1 unknown, 2 silent}. */
+    /** Describes the slots, for example {@code 0 fenced, 1 unknown, 2 silent}. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();

@@ -19,32 +19,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a ledger over from its writer: claims it in metadata, fences the bookies of the last fragment, reads on from the highest confirmed
- * entry, writes what it finds back to a whole write set, and closes (R48). A state machine: events in, {@link Effects} out; no I/O, no
- * clock, no threads (R95).
+ * The state machine of ledger recovery (R48). It marks the ledger IN_RECOVERY, fences the bookies of the last fragment,
+ * reads forward from the highest LAC, writes each entry that it finds back to its write set, and closes the ledger. It
+ * receives events and requests {@link Effects}, and has no I/O, clock or threads of its own (R95).
  *
- * <p>Each state does one of these steps, and the methods below stand in their order:
+ * <p>The phases, in the order of the methods below:
  *
  * <ul>
- *   <li>CLAIMING: IN_RECOVERY is being written to the record.<br>
- *       To FENCING once it is written, or another recoverer has done so. To CLAIMING if the record changed but is still open.
- *   <li>FENCING: the bookies of the last fragment are being fenced.<br>
- *       To READING once all have answered, or enough are fenced and the rest had a moment.
- *   <li>READING: entries are read, and written back as they are found.<br>
- *       To FINISHING once one is certainly absent: the ledger ends before it.
- *   <li>FINISHING: the last write-backs are on their way, or the length of the ledger is being looked for.<br>
- *       To CLOSING once both are there.
- *   <li>CLOSING: the end is being written to the record.<br>
- *       To CLOSING if only an earlier fragment was changed, by a repair. To FENCING, as a new attempt, if the last one was.
- *   <li>DONE: from any state, with the closed record, whoever closed it; or with the reason why the ledger cannot be recovered now.
+ *   <li>CLAIMING: IN_RECOVERY is being written to the metadata. Moves to FENCING when this or another recovery has
+ *       written it. Repeats if the metadata changed but the ledger is still open.
+ *   <li>FENCING: the bookies of the last fragment are being fenced. Moves to READING when enough are fenced, and the
+ *       others have responded or their grace period has expired.
+ *   <li>READING: entries are read and written back. Moves to FINISHING at the first entry that is definitely absent;
+ *       the ledger ends before that entry.
+ *   <li>FINISHING: the last write-backs are in flight, or the ledger's length is being read. Moves to CLOSING when both
+ *       are done.
+ *   <li>CLOSING: the last entry is being written to the metadata. Repeats if a repair changed only an earlier fragment.
+ *       Starts a new attempt at FENCING if the last fragment changed.
+ *   <li>DONE: reached from any phase, when any client has closed the ledger or this recovery has failed.
  * </ul>
  *
- * <p>Every step may be repeated, by this recoverer or another one; only the last write counts (R54, R55). Replies that belong to an earlier
- * attempt are dropped. Entries are always read from the fragment found at the start; bookies that are replaced on the way are known to
- * nobody before the ledger is closed (R52).
+ * <p>This or another recovery may repeat any step, because only the final metadata write decides the result (R54, R55).
+ * Responses from an earlier attempt are dropped. Entries are always read from the fragment that was fenced, and
+ * replacement bookies are not published until the ledger is closed (R52).
  */
 final class LedgerRecovery {
-    private static final int ATTEMPTS_MAX = 16; // each failure is another recoverer's or repairer's success
+    // Each failed attempt means that another recovery or a repair made progress.
+    private static final int ATTEMPTS_MAX = 16;
 
     private final LedgerId ledger;
     private final RecoveryLimits limits;
@@ -52,20 +53,32 @@ final class LedgerRecovery {
     private final DecisionTrace trace;
 
     private Phase phase = Phase.CLAIMING;
-    private @Nullable LedgerMetadata record; // as last read or written
-    private int version; // of the record
-    private @Nullable LedgerMetadata proposal; // being written
+    // The metadata as it was last read or written.
+    private @Nullable LedgerMetadata record;
+    // The version of that metadata.
+    private int version;
+    // The metadata that is being written.
+    private @Nullable LedgerMetadata proposal;
 
-    // ---- of one attempt
-    private int attempt; // counts from 1
-    private @Nullable FenceQuorum fences; // from FENCING on
-    private @Nullable RecoveryScan scan; // while READING
-    private @Nullable WriteBack writeBack; // from READING on
-    private long start; // the last entry that need not be written back
-    private long absenceGraceFor; // the entry that slow bookies were last given time for
-    private long last; // entry of the ledger, −1 if it is empty; from FINISHING on
-    private long length; // bytes of all payloads, −1 while unknown; from FINISHING on
-    private int lengthReads; // without an answer
+    // ---- state of the current attempt
+    // Counted from 1.
+    private int attempt;
+    // Set from FENCING on.
+    private @Nullable FenceQuorum fences;
+    // Set while READING.
+    private @Nullable RecoveryScan scan;
+    // Set from READING on.
+    private @Nullable WriteBack writeBack;
+    // The last entry that needs no write-back.
+    private long start;
+    // The entry for which the absence grace period was last started.
+    private long absenceGraceFor;
+    // The ledger's last entry, or -1 if it is empty. Set from FINISHING on.
+    private long last;
+    // The ledger's total payload bytes, or -1 while unknown. Set from FINISHING on.
+    private long length;
+    // The number of length reads in flight.
+    private int lengthReads;
 
     LedgerRecovery(LedgerId ledger, RecoveryLimits limits, Effects effects, DecisionTrace trace) {
         this.ledger = ledger;
@@ -76,7 +89,7 @@ final class LedgerRecovery {
 
     // ---- claim
 
-    /** Begins from the ledger's record. */
+    /** Starts or restarts the recovery from the ledger's current metadata. */
     void onRecord(LedgerMetadata found, int foundVersion) {
         if (phase == Phase.DONE) {
             return;
@@ -85,8 +98,10 @@ final class LedgerRecovery {
         version = foundVersion;
         switch (found.state()) {
             case OPEN -> claim(found);
-            case IN_RECOVERY -> fence(found); // another recoverer has claimed it, and either may finish
-            case CLOSED -> finish(found); // somebody else's end is the end (R55)
+            // Another recovery has claimed the ledger. Either of the two may finish.
+            case IN_RECOVERY -> fence(found);
+            // The last entry that another client chose is final (R55).
+            case CLOSED -> finish(found);
         }
     }
 
@@ -103,7 +118,7 @@ final class LedgerRecovery {
         effects.compareAndSet(next, version);
     }
 
-    /** The write that {@link Effects#compareAndSet} asked for happened. */
+    /** Handles the success of the write requested by {@link Effects#compareAndSet}. */
     void onCommitted(int newVersion) {
         LedgerMetadata committed = proposal;
         if (phase == Phase.DONE || committed == null) {
@@ -113,14 +128,15 @@ final class LedgerRecovery {
         record = committed;
         version = newVersion;
         if (phase == Phase.CLAIMING) {
-            fence(committed); // what this write produced, not what was read before it
+            // Use the metadata that this write produced, not the version that was read before it.
+            fence(committed);
         } else {
             trace.note("closed at entry %s, %s bytes", committed.lastEntry(), committed.length());
             finish(committed);
         }
     }
 
-    /** It did not: the record is {@code found}. */
+    /** Handles a compare-and-set that failed because the stored metadata is {@code found}. */
     void onConflict(LedgerMetadata found, int foundVersion) {
         if (phase == Phase.DONE || proposal == null) {
             return;
@@ -133,7 +149,7 @@ final class LedgerRecovery {
         }
     }
 
-    /** The record is gone. */
+    /** Handles a compare-and-set that failed because the ledger was deleted. */
     void onDeleted() {
         fail(new LedgerException.NoSuchLedger("ledger %s was deleted while it was being recovered".formatted(ledger)));
     }
@@ -152,7 +168,11 @@ final class LedgerRecovery {
         }
     }
 
-    /** Answer to {@link Effects#fence}. Takes {@code copy} over: the bookie's last entry, if it has one and its digest is valid. */
+    /**
+     * Handles a response to {@link Effects#fence}.
+     *
+     * @param copy the bookie's last entry if it has a valid one; this method takes ownership
+     */
     void onFenceReply(int ofAttempt, int slot, Status status, @Nullable ByteBuf copy) {
         try {
             if (phase == Phase.DONE || ofAttempt != attempt || fences().answered(slot)) {
@@ -165,7 +185,8 @@ final class LedgerRecovery {
             }
             boolean covered = fences().covers();
             fences().count(slot, evidence, copy);
-            if (phase == Phase.FENCING) { // else it is a late one: the start is fixed
+            if (phase == Phase.FENCING) {
+                // A later response changes nothing, because the starting entry is already fixed.
                 onFenced(covered);
             }
         } finally {
@@ -190,12 +211,12 @@ final class LedgerRecovery {
         }
     }
 
-    /** A pause asked for by {@link Effects#pause} is over. */
-    void onPauseOver(int ofAttempt, Pause pause, long number) {
+    /** Handles the expiry of a timer that was requested by {@link Effects#startTimer}. */
+    void onPauseOver(int ofAttempt, Pause kind, long number) {
         if (phase == Phase.DONE || ofAttempt != attempt) {
             return;
         }
-        switch (pause) {
+        switch (kind) {
             case FENCE -> {
                 if (phase == Phase.FENCING) {
                     read();
@@ -216,21 +237,26 @@ final class LedgerRecovery {
         }
     }
 
-    // ---- read on, and write back
+    // ---- read forward and write back
 
     private void read() {
         phase = Phase.READING;
         Fragment snapshot = fences().snapshot();
         Replication replication = record().replication();
-        start = Math.max(fences().best(), snapshot.firstEntry() - 1); // earlier fragments are sealed (I14)
+        // All entries of earlier fragments are confirmed (I14).
+        start = Math.max(fences().best(), snapshot.firstEntry() - 1);
         absenceGraceFor = start;
-        trace.note("slots %s, reading on from entry %s", fences(), start + 1);
+        trace.note("slots %s, reading forward from entry %s", fences(), start + 1);
         writeBack = new WriteBack(attempt, ledger, snapshot, replication, start + 1, effects, trace);
         scan = new RecoveryScan(attempt, fences(), replication, start + 1, limits.windowEntries(), effects);
         scan.readAhead(start);
     }
 
-    /** Answer to {@link Effects#fencingRead}. Takes {@code copy} over: the entry, if the bookie has it and its digest is valid. */
+    /**
+     * Handles a response to {@link Effects#fencingRead}.
+     *
+     * @param copy the entry if the bookie returned a valid one; this method takes ownership
+     */
     void onReadReply(int ofAttempt, int slot, long entry, Status status, @Nullable ByteBuf copy) {
         if (phase != Phase.READING || ofAttempt != attempt) {
             if (copy != null) {
@@ -248,7 +274,9 @@ final class LedgerRecovery {
     }
 
     /**
-     * Answer to {@link Effects#bulkRead}. Takes {@code copies} over: valid ones, of {@code first} and the entries behind it, without a gap.
+     * Handles a response to {@link Effects#bulkRead}.
+     *
+     * @param copies valid consecutive entries starting at {@code first}; this method takes ownership
      */
     void onBulkReply(int ofAttempt, int slot, long first, int count, long tried, Status status, List<ByteBuf> copies) {
         if (phase != Phase.READING || ofAttempt != attempt) {
@@ -263,7 +291,10 @@ final class LedgerRecovery {
         decide();
     }
 
-    /** Takes one entry after the other as the answers to all before it allow; then asks for more. */
+    /**
+     * Writes back the entries that are known to exist, in order, and acts on the verdict for the next entry. Then reads
+     * further ahead.
+     */
     private void decide() {
         long before = scan().undecided();
         while (scan().verdict() == RecoveryScan.Verdict.PRESENT) {
@@ -280,7 +311,8 @@ final class LedgerRecovery {
                             attempt, Pause.ABSENCE, entry, limits.absenceGrace().toNanos());
                 }
             }
-            default -> {} // more answers are needed
+            // More responses are needed.
+            default -> {}
         }
         if (phase == Phase.READING && entry > before) {
             scan().readAhead(writeBack().finished());
@@ -305,7 +337,11 @@ final class LedgerRecovery {
         }
     }
 
-    /** Answer to {@link Effects#writeBack}; {@code unanswered} tells why there is none. */
+    /**
+     * Handles the result of {@link Effects#writeBack}.
+     *
+     * @param requestError why no response arrived, or null if one did
+     */
     void onWriteBackReply(
             int ofAttempt,
             BookieId bookie,
@@ -334,7 +370,10 @@ final class LedgerRecovery {
 
     // ---- close
 
-    /** The last entry is found; its length came with it if it was written back or shown at the fence, else it is read. */
+    /**
+     * Moves to FINISHING with {@code found} as the last entry. The ledger's length is known if that entry was written
+     * back or returned by the fence step; otherwise it is read.
+     */
     private void end(long found) {
         noteFound();
         trace.note("entry %s is certainly absent (%s), the end is %s", found + 1, scan().explained(), found);
@@ -359,7 +398,9 @@ final class LedgerRecovery {
         }
     }
 
-    /** Answer to {@link Effects#lengthRead}: the cumulative length in a valid copy, or −1. */
+    /**
+     * Handles a response to {@link Effects#lengthRead}. {@code found} is the cumulative length in a valid copy, or -1.
+     */
     void onLengthReply(int ofAttempt, long found) {
         if (phase != Phase.FINISHING || ofAttempt != attempt || length >= 0) {
             return;
@@ -370,7 +411,7 @@ final class LedgerRecovery {
             closeIfFinished();
         } else if (lengthReads == 0) {
             fail(new LedgerException.RecoveryUndecided(
-                    "ledger %s cannot be recovered now: no bookie delivered its last entry, %s; try again when more are up"
+                    "ledger %s cannot be recovered now: no bookie returned its last entry, %s; try again when more bookies are up"
                             .formatted(ledger, last),
                     null));
         }
@@ -395,7 +436,8 @@ final class LedgerRecovery {
 
     private void onCloseLost(LedgerMetadata found, int foundVersion) {
         boolean claimed = found.state() == LedgerState.IN_RECOVERY;
-        if (claimed && found.lastFragment().equals(fences().snapshot())) { // only a sealed fragment was repaired
+        if (claimed && found.lastFragment().equals(fences().snapshot())) {
+            // A repair changed only an earlier fragment.
             record = found;
             version = foundVersion;
             close();
@@ -404,7 +446,7 @@ final class LedgerRecovery {
             onRecord(found, foundVersion);
         } else {
             fail(new LedgerException.RecoveryUndecided(
-                    "recovery of ledger %s stopped: its record became %s with last fragment %s; try again"
+                    "recovery of ledger %s stopped: its state became %s with last fragment %s; try again"
                             .formatted(ledger, found.state(), found.lastFragment()),
                     null));
         }
@@ -416,7 +458,7 @@ final class LedgerRecovery {
         effects.recovered(closed, version);
     }
 
-    /** Stops; the ledger stays as it is (R54). */
+    /** Fails the recovery and leaves the ledger in its current state, from which another recovery can start (R54). */
     void fail(LedgerException why) {
         if (phase == Phase.DONE) {
             return;
@@ -427,7 +469,7 @@ final class LedgerRecovery {
         effects.failed(why);
     }
 
-    /** Releases what the attempt holds. */
+    /** Releases the buffers of the current attempt. */
     private void discard() {
         if (scan != null) {
             scan.discard();
@@ -461,12 +503,12 @@ final class LedgerRecovery {
 
     private <T> T known(@Nullable T part) {
         if (part == null) {
-            throw new BrokenInvariantException("ledger %s: %s came too early".formatted(ledger, phase));
+            throw new BrokenInvariantException("ledger %s: phase %s was reached before its state was set up".formatted(ledger, phase));
         }
         return part;
     }
 
-    /** Where the recovery is; see above for who follows whom. */
+    /** The phases of a recovery; see the class comment for the transitions. */
     enum Phase {
         CLAIMING,
         FENCING,
@@ -476,55 +518,59 @@ final class LedgerRecovery {
         DONE
     }
 
-    /** What is waited for. */
+    /** The purpose of a timer. */
     enum Pause {
-        /** Slow bookies may still answer the fence. */
+        /** The grace period for slow bookies to respond to the fence. */
         FENCE,
-        /** Slow bookies may still have an entry that enough others lack. */
+        /** The grace period for slow bookies to return an entry that enough others lack. */
         ABSENCE,
-        /** A bookie was too busy for a write-back. */
+        /** The backoff after a bookie responded BUSY to a write-back. */
         BUSY
     }
 
-    /** What a recovery wants done. None of these answers inside the call, but {@link #pick} and the result of {@link #bulkRead}. */
+    /**
+     * The actions that a recovery asks its driver to perform. An implementation must report results as later events,
+     * not from inside the call, except for the return values of {@link #pick} and {@link #bulkRead}.
+     */
     interface Effects {
 
-        /** Write {@code next} if the record is at {@code version}. */
+        /** Writes {@code next} if the ledger's metadata is still at {@code version}. */
         void compareAndSet(LedgerMetadata next, int version);
 
-        /** Fence, and read the bookie's last entry. */
+        /** Fences a bookie and reads its last entry. */
         void fence(int attempt, BookieId bookie, int slot);
 
-        /** Fence, and read {@code entry}. */
+        /** Fences a bookie and reads {@code entry}. */
         void fencingRead(int attempt, BookieId bookie, int slot, long entry);
 
         /**
-         * Read up to {@code count} entries from {@code first} on, in one answer of about {@code bytesMax}; fencing where the bookie knows how.
+         * Reads up to {@code count} entries from {@code first}, in one response of about {@code bytesMax} bytes. The
+         * read also fences if the bookie supports that.
          *
-         * @param tried to be given back with the answer
-         * @return false, with nothing done, if that is not possible
+         * @param tried a bit mask of the slots already tried, which is passed back with the response
+         * @return false, without sending anything, if bulk reads are unavailable
          */
         boolean bulkRead(int attempt, BookieId bookie, int slot, long first, int count, int bytesMax, long tried);
 
-        /** Read {@code entry} for its length. */
+        /** Reads {@code entry} to learn the ledger's cumulative length. */
         void lengthRead(int attempt, BookieId bookie, long entry);
 
-        /** Send a recovery add; {@code body} is borrowed. */
+        /** Sends a recovery add. Borrows {@code body}. */
         void writeBack(int attempt, BookieId bookie, int slot, int tenure, long entry, ByteBuf body);
 
-        /** Name replacements for {@code slots} of {@code members}, in that order. */
+        /** Chooses replacement bookies for {@code slots} of {@code members}, in the order of the slots. */
         Choice pick(Replication replication, List<BookieId> members, List<Integer> slots);
 
-        /** {@code bookie} failed: others may want to avoid it. */
+        /** Reports that {@code bookie} failed, so that other operations can avoid it. */
         void suspected(BookieId bookie, String why);
 
-        /** Call {@link #onPauseOver} after a pause. */
-        void pause(int attempt, Pause pause, long number, long nanos);
+        /** Schedules a call of {@link #onTimer} with the same arguments after {@code nanos}. */
+        void pause(int attempt, Pause kind, long number, long nanos);
 
-        /** The ledger is closed as {@code record} says; the last effect. */
+        /** Reports that the ledger is closed with the given metadata. No effect follows. */
         void recovered(LedgerMetadata record, int version);
 
-        /** It is not, or not known to be; the last effect. */
+        /** Reports that the recovery failed. The ledger may or may not be closed. No effect follows. */
         void failed(LedgerException why);
     }
 }

@@ -36,8 +36,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives one {@link LedgerRecovery}, which decides, over bookies, metadata and timers. Belongs to its loop; lives from {@link #start}
- * until its promise completes.
+ * Runs one {@link LedgerRecovery}, and turns its effects into bookie requests, metadata writes and timers. An instance
+ * lives from {@link #start} until its promise completes.
+ *
+ * <p>Thread safety: confined to one loop.
  */
 public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Handle {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryRun.class);
@@ -52,10 +54,12 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     private final Duration addTimeout;
     private final DecisionTrace trace;
     private final LedgerRecovery recovery;
-    private final Map<Answerer, Promise<Response.Force>> forced = new LinkedHashMap<>(); // stock bookies only
+    // The forces sent to Apache BookKeeper bookies; see confirmAbsenceWithForce.
+    private final Map<Answerer, Promise<Response.Force>> forced = new LinkedHashMap<>();
     private final Promise<Recovered> end;
     private final long startedNanos;
-    private boolean batches; // until a bookie hangs up on one
+    // Whether to use batch reads. Cleared if one gets no response before any has succeeded.
+    private boolean batches;
     private boolean batchAnswered;
 
     private RecoveryRun(LedgerId ledger, LedgerMetadata record, Password password, ClientLoop home) {
@@ -74,7 +78,10 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         this.batches = home.config().usesV2();
     }
 
-    /** Recovers the ledger whose record was read as {@code found}; completes with the CLOSED record. On the home loop. */
+    /**
+     * Recovers a ledger whose current metadata is {@code found}. The promise completes with the closed metadata. Must
+     * be called on the loop of {@code clientLoop}.
+     */
     public static Promise<Recovered> start(
             LedgerId ledger, Versioned<LedgerMetadata> found, Password password, ClientLoop home) {
         RecoveryRun run = new RecoveryRun(ledger, found.value(), password, home);
@@ -94,13 +101,13 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
             step.run();
         } catch (RuntimeException broken) {
             LOG.error(
-                    "ledger={} the recovery stops, since a rule was found broken: {}",
+                    "ledger={} the recovery stops because of an internal error: {}",
                     ledger,
                     broken.getMessage(),
                     broken);
             recovery.fail(new LedgerException.ProtocolBroken(
                     Outcome.NOT_APPLIED,
-                    "recovery of ledger %s stopped: a rule was found broken, %s; report this"
+                    "recovery of ledger %s stopped because of an internal error: %s; report this as a bug"
                             .formatted(ledger, broken.getMessage()),
                     broken));
         }
@@ -167,7 +174,8 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         if (!batches) {
             return false;
         }
-        boolean fencing = home.fencesDurably(bookie); // stock ones know no fencing read of several
+        // Apache BookKeeper bookies do not support fencing in a batch read.
+        boolean fencing = home.fencesDurably(bookie);
         Request request = new Request.BatchRead(
                 Tag.V2_HIGH, ledger.value(), first, 0, count, bytesMax, fencing, fencing ? masterKey : null);
         Futures.whenDone(
@@ -175,7 +183,8 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
                     List<ByteBuf> copies = answer == null ? List.of() : valid(bookie, first, count, answer);
                     Status status = answer == null ? Status.IO_ERROR : answer.status();
                     if (answer == null && !batchAnswered) {
-                        batches = false; // a bookie that does not know them hangs up
+                        // A bookie that does not support batch reads closes the connection.
+                        batches = false;
                     }
                     batchAnswered |= answer != null;
                     event(() -> recovery.onBulkReply(attempt, slot, first, count, tried, status, copies));
@@ -184,9 +193,10 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     }
 
     /**
-     * Takes a bookie's no for what it is once it has synced what it had when it said so: a stock bookie says no before its fence is on disk, and might forget
-     * the fence in a crash (X9). A sync of a process that started later proves nothing, so it goes over the connection that brought the no; if that one is
-     * gone, or the bookie cannot sync, the answer is none (R47).
+     * Counts a "no such entry" response only after the bookie has synced its journal. An Apache BookKeeper bookie
+     * responds before its fence is on disk, and could lose the fence in a crash (X9). A sync by a restarted process
+     * would prove nothing, so the force uses the connection that carried the response. If that connection is gone or
+     * the force fails, the response counts as unknown (R47).
      */
     private void afterForce(int attempt, BookieId bookie, int slot, long entry, Bookies.Traced<Response.Read> no) {
         Promise<Response.Force> synced = forced.computeIfAbsent(
@@ -198,7 +208,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
                 return;
             }
             LOG.debug(
-                    "ledger={} entry={} bookie={} said no and did not confirm its sync: {}",
+                    "ledger={} entry={} bookie={} lacks the entry but did not confirm its sync: {}",
                     ledger,
                     entry,
                     bookie,
@@ -253,13 +263,13 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     }
 
     @Override
-    public void pause(int attempt, LedgerRecovery.Pause pause, long number, long nanos) {
-        loop.schedule(nanos, () -> event(() -> recovery.onPauseOver(attempt, pause, number)));
+    public void pause(int attempt, LedgerRecovery.Pause kind, long number, long nanos) {
+        loop.schedule(nanos, () -> event(() -> recovery.onPauseOver(attempt, kind, number)));
     }
 
     @Override
     public void recovered(LedgerMetadata record, int version) {
-        LOG.info("ledger={} entry={} is its end after recovery", ledger, record.lastEntry());
+        LOG.info("ledger={} entry={} is the last entry after recovery", ledger, record.lastEntry());
         LOG.debug("{}", trace);
         home.left(this);
         home.metrics().recoveries.record(loop.clock().nanos() - startedNanos);
@@ -278,7 +288,10 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         }
     }
 
-    /** The valid copies from {@code first} on, without a gap, the caller's to release; the rest is released. */
+    /**
+     * Returns the valid consecutive entries from {@code first}, which the caller must release. Releases the rest of the
+     * response.
+     */
     private List<ByteBuf> valid(BookieId bookie, long first, int count, Response.BatchRead answer) {
         if (answer.status() != Status.OK) {
             answer.release();
@@ -300,7 +313,10 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         return copies;
     }
 
-    /** The stored bytes of a valid copy, the caller's to release; null for anything else, whose bytes are released. */
+    /**
+     * Returns the encoded entry if the response holds a valid one, which the caller must release. Otherwise releases
+     * the response and returns null.
+     */
     private @Nullable ByteBuf valid(BookieId bookie, long entry, Response.@Nullable Read answer) {
         if (answer == null) {
             return null;
@@ -313,7 +329,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         return valid(bookie, entry, body);
     }
 
-    /** A copy of {@code body}, which is taken over, if it is valid. */
+    /** Takes ownership of {@code body}, and returns a view of it if its digest is valid, otherwise null. */
     private @Nullable ByteBuf valid(BookieId bookie, long entry, ByteBuf body) {
         ByteBuf copy = body.retainedDuplicate();
         try {
@@ -327,14 +343,14 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         }
     }
 
-    /** The process of a bookie that answered, as far as a client can tell one from the next. */
+    /** Identifies one run of a bookie process, as far as a client can tell: by its connection. */
     private record Answerer(BookieId bookie, int connection) {}
 
     /**
-     * What a recovery came to.
+     * The result of a recovery.
      *
-     * @param record the CLOSED record
-     * @param decisions how it came to that, one per line
+     * @param metadata the metadata of the closed ledger
+     * @param decisions the recovery's decisions, one per line
      */
     public record Recovered(Versioned<LedgerMetadata> record, String decisions) {}
 }

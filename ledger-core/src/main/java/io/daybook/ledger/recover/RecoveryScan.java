@@ -8,23 +8,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries on from the highest confirmed one, and counts what bookies say of each: the read step of a recovery (R48). Verdicts fall in id
- * order; what is known of later entries waits.
+ * The read step of a recovery (R48). It reads forward from the highest LAC and tallies the bookies' responses for each
+ * entry. Entries are decided in id order; responses for later entries are buffered.
  *
- * <p>Where each bookie has each entry, they come in bulk from one bookie as far as a bookie has shown entries at the fence: a copy proves
- * that its entry exists, whoever has it. An absence is never concluded from that; an entry that does not come in bulk is asked for one by
- * one, with fencing reads, of its whole write set (R13, R50).
+ * <p>If the ledger is not striped, entries up to the highest one that the fence step returned are read in bulk from one
+ * bookie, because any valid copy proves that an entry exists. A bulk read never proves absence. An entry that it does
+ * not return is read individually from its whole write set, with fencing reads (R13, R50).
  *
- * <p><b>Buffers.</b> Owns the copies that came; hands one over with its entry, releases the others. Belongs to one attempt.
+ * <p>This object owns the received copies, and hands one copy of each entry to the caller. One instance serves one
+ * recovery attempt.
  */
 final class RecoveryScan {
-    /** Bytes of entries read ahead and being written back, judged by the largest one seen; one entry always fits. */
+    /**
+     * The maximum bytes that are being read ahead or written back, estimated from the largest entry seen. One entry
+     * always fits.
+     */
     private static final long WINDOW_BYTES = 16 << 20;
 
-    /** Entries asked for one by one ahead of any that was found that way. */
+    /** The initial read-ahead for individual reads. It grows as those reads find entries. */
     private static final int SINGLES_AT_FIRST = 4;
 
-    /** Bytes of one bulk answer. */
+    /** The size limit of one bulk response. */
     private static final int PIECE_BYTES = 256 << 10;
 
     private final int attempt;
@@ -32,10 +36,12 @@ final class RecoveryScan {
     private final Replication replication;
     private final LedgerRecovery.Effects effects;
 
-    // ---- votes, in a ring over the entries from undecided to nextRead
+    // ---- responses, in a ring buffer over the entries from undecided to nextRead
     private final @Nullable ByteBuf[] copies;
-    private long undecided; // lowest entry without verdict
-    private long nextRead; // lowest entry not asked for
+    // The lowest entry id without a verdict.
+    private long undecided;
+    // The lowest entry id that has not been requested.
+    private long nextRead;
 
     @SlotBits
     private final long[] answered;
@@ -43,14 +49,19 @@ final class RecoveryScan {
     @SlotBits
     private final long[] negative;
 
-    // ---- how much to ask for
-    private final long lastShown; // up to here some bookie has entries
-    private boolean bulk; // until a bookie cannot
-    private int nextSlot; // to read the next piece from
-    private int largest; // bytes
-    private long single; // entries found one by one
+    // ---- read-ahead
+    // The highest entry id that any bookie returned in the fence step.
+    private final long lastShown;
+    // Whether to use bulk reads. Cleared when they turn out to be unavailable.
+    private boolean bulk;
+    // The slot to try first for the next bulk read.
+    private int nextSlot;
+    // The size of the largest entry seen, in bytes.
+    private int largest;
+    // The number of copies that individual reads have returned.
+    private long single;
 
-    /** Reads from {@code first} on, at most {@code windowEntries} ahead. */
+    /** Creates a scan that starts at {@code first} and reads at most {@code windowEntries} ahead. */
     RecoveryScan(
             int attempt,
             FenceQuorum fences,
@@ -74,7 +85,7 @@ final class RecoveryScan {
 
     // ---- reads
 
-    /** Asks for as much more as fits; {@code finished} is the last entry that is written back. */
+    /** Sends as many reads as the window allows. {@code finished} is the last entry whose write-back is complete. */
     void readAhead(long finished) {
         while (nextRead - undecided < copies.length) {
             long entry = nextRead;
@@ -96,7 +107,7 @@ final class RecoveryScan {
         }
     }
 
-    /** The lowest entry of which nothing is known. */
+    /** Returns the lowest undecided entry that is not known to exist from the fence step. */
     private long edge() {
         return Math.max(undecided, lastShown + 1);
     }
@@ -130,7 +141,7 @@ final class RecoveryScan {
         }
     }
 
-    /** The next slot, in turn, that has shown {@code entry} or a later one. */
+    /** Returns the next slot, round-robin, whose last entry is {@code entry} or later. */
     private int slotFor(long entry) {
         for (int i = 0; i < replication.ensemble(); i++) {
             int slot = nextSlot++ % replication.ensemble();
@@ -141,7 +152,10 @@ final class RecoveryScan {
         return 0;
     }
 
-    /** Answer to {@link LedgerRecovery.Effects#bulkRead}: the valid copies from {@code first} on, which are taken over. */
+    /**
+     * Handles a response to {@link LedgerRecovery.Effects#bulkRead}. Takes ownership of the valid copies, which start
+     * at {@code first}.
+     */
     void onBulkReply(int slot, long first, int count, long tried, List<ByteBuf> delivered) {
         long last = first + count - 1;
         long next = first;
@@ -152,7 +166,8 @@ final class RecoveryScan {
             return;
         }
         if (next > first) {
-            readPiece(next, last, slot, tried); // the answer was full, or there is a hole: the next one tells
+            // Either the response was full or the bookie lacks the next entry. Another read tells which.
+            readPiece(next, last, slot, tried);
         } else {
             askAnother(first, last, tried | 1L << slot);
         }
@@ -168,13 +183,16 @@ final class RecoveryScan {
         readSingles(first, last);
     }
 
-    /** Answer to {@link LedgerRecovery.Effects#fencingRead}. Takes {@code copy} over; it is present with POSITIVE only. */
+    /**
+     * Handles a response to {@link LedgerRecovery.Effects#fencingRead}. Takes ownership of {@code copy}, which is null
+     * unless the evidence is POSITIVE.
+     */
     void onReply(int slot, long entry, Evidence evidence, @Nullable ByteBuf copy) {
         single += copy != null ? 1 : 0;
         vote(entry, slot, evidence, copy);
     }
 
-    // ---- votes
+    // ---- verdicts
 
     private void open() {
         int at = place(nextRead);
@@ -201,12 +219,12 @@ final class RecoveryScan {
         }
     }
 
-    /** The lowest entry without verdict. */
+    /** Returns the lowest entry id without a verdict. */
     long undecided() {
         return undecided;
     }
 
-    /** What is known of {@link #undecided()}. */
+    /** Returns the current verdict for entry {@link #undecided()}. */
     Verdict verdict() {
         if (undecided == nextRead) {
             return Verdict.OPEN;
@@ -222,7 +240,10 @@ final class RecoveryScan {
         return allIn ? Verdict.UNDECIDABLE : Verdict.OPEN;
     }
 
-    /** Takes the copy of {@link #undecided()}, which is present, and moves on; the copy is the caller's. */
+    /**
+     * Returns the copy of entry {@link #undecided()}, which must be PRESENT, and advances to the next entry. The caller
+     * owns the copy.
+     */
     ByteBuf takePresent() {
         int at = place(undecided);
         ByteBuf copy = copies[at];
@@ -232,14 +253,14 @@ final class RecoveryScan {
         return copy;
     }
 
-    /** Votes on {@link #undecided()} for messages: {@code 1 of 3 bookies said no, 2 gave no certain answer}. */
+    /** Summarizes the responses for entry {@link #undecided()}, for messages. */
     String explained() {
         int no = Long.bitCount(negative[place(undecided)]);
         int all = Long.bitCount(answered[place(undecided)]);
-        return "%d of %d bookies said no, %d gave no certain answer".formatted(no, replication.writeQuorum(), all - no);
+        return "%d of %d bookies lack it, %d gave no definite response".formatted(no, replication.writeQuorum(), all - no);
     }
 
-    /** Releases the copies. */
+    /** Releases all buffered copies. */
     void discard() {
         for (long entry = undecided; entry < nextRead; entry++) {
             ByteBuf copy = copies[place(entry)];
@@ -255,17 +276,17 @@ final class RecoveryScan {
         return (int) (entry % copies.length);
     }
 
-    /** What the votes on an entry come to. */
+    /** What the responses for an entry prove. */
     enum Verdict {
-        /** More answers are needed. */
+        /** More responses are needed. */
         OPEN,
         /** A valid copy exists. */
         PRESENT,
-        /** Certainly never acknowledged; every slot has answered or failed. */
+        /** The entry was never acknowledged, and every slot has responded or failed. */
         ABSENT,
-        /** Certainly never acknowledged, but a slot that has not answered yet may still have a copy (R53). */
+        /** The entry was never acknowledged, but a slot that has not responded yet may still have a copy (R53). */
         ABSENT_SO_FAR,
-        /** All have answered or failed, and nothing is certain. */
+        /** Every slot has responded or failed, but neither presence nor absence is proved. */
         UNDECIDABLE
     }
 }

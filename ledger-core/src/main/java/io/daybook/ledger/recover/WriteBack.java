@@ -22,10 +22,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes recovered entries to their whole write sets, and replaces bookies that fail on the way, in secret: the write-back step of a
- * recovery (R48, R49, R52). Belongs to one attempt.
+ * The write-back step of a recovery (R48, R49). It writes each recovered entry to its whole write set. Bookies that
+ * fail are replaced locally; the new fragments reach the metadata only when the ledger is closed (R52).
  *
- * <p><b>Buffers.</b> Owns the copies it is given until each is on an ack quorum.
+ * <p>This object owns each entry until an ack quorum has stored it. One instance serves one recovery attempt.
  */
 final class WriteBack {
     private final int attempt;
@@ -38,9 +38,10 @@ final class WriteBack {
     private final EnsembleChange change;
     private final BusySlots busy;
     private final AppendWindow<Long> window;
-    private final TreeMap<Long, List<BookieId>> local = new TreeMap<>(); // fragments nobody else knows (R52)
+    // The ensembles of the fragments that are not yet in the metadata, by first entry (R52).
+    private final TreeMap<Long, List<BookieId>> local = new TreeMap<>();
 
-    /** Entries from {@code first} on. */
+    /** Creates a write-back whose first entry will be {@code first}. */
     WriteBack(
             int attempt,
             LedgerId ledger,
@@ -61,19 +62,19 @@ final class WriteBack {
         this.window = new AppendWindow<>(replication, first, (entry, slots) -> {});
     }
 
-    /** The last entry whose write-back is finished. */
+    /** Returns the last entry whose write-back is complete. */
     long finished() {
         return window.first() - 1;
     }
 
-    /** Cumulative length of an entry that was {@link #add added} not long ago. */
+    /** Returns the ledger's cumulative length at an entry that was recently {@linkplain #add added}. */
     long length(long entry) {
         return window.length(entry);
     }
 
     /**
-     * Writes the next entry, the very bytes that were read (X14), to its whole write set: who delivered it may have it in memory only (X13). Takes {@code
-     * copy} over.
+     * Writes the next entry, with exactly the bytes that were read (X14). It goes to the whole write set, including the
+     * bookie that returned it, which may have it only in memory (X13). Takes ownership of {@code copy}.
      */
     void add(long entry, ByteBuf copy) {
         Check.state(entry == window.next(), "entry %s decided, but %s is next to be written", entry, window.next());
@@ -87,9 +88,10 @@ final class WriteBack {
     }
 
     /**
-     * An answer, or {@code unanswered} with the reason why none came.
+     * Handles the result of a recovery add.
      *
-     * @return why the recovery cannot go on, or null if it can
+     * @param requestError why no response arrived, or null if one did
+     * @return why the recovery cannot continue, or null if it can
      */
     @Nullable
     LedgerException onReply(
@@ -112,7 +114,7 @@ final class WriteBack {
             return Evidence.refusal(status, ledger, bookie);
         }
         if (status != Status.BUSY) {
-            return fail(slot, "answered " + status);
+            return fail(slot, "responded with " + status);
         }
         return window.pending(entry) && !change.failed(slot) ? onBusy(slot, entry) : null;
     }
@@ -154,7 +156,7 @@ final class WriteBack {
             case DEGRADED -> trace.note("degraded: %s failed, %s", change.describe(), replacements.explained());
             case TOO_FEW -> {
                 return new LedgerException.RecoveryUndecided(
-                        "ledger %s cannot be recovered now: %s failed while entries were written back, and of replacements %s; try again when more bookies are up"
+                        "ledger %s cannot be recovered now: %s failed while entries were written back, and as for replacements, %s; try again when more bookies are up"
                                 .formatted(ledger, change.describe(), replacements.explained()),
                         null);
             }
@@ -187,7 +189,10 @@ final class WriteBack {
         effects.writeBack(attempt, ensemble.member(slot), slot, ensemble.tenure(slot), entry, window.body(entry));
     }
 
-    /** {@code committed} with the local fragments behind it, or in place of one that starts at the same entry (R48). */
+    /**
+     * Returns {@code committed} followed by the local fragments. A local fragment replaces a committed one that starts
+     * at the same entry (R48).
+     */
     List<Fragment> merged(List<Fragment> committed) {
         List<Fragment> fragments = new ArrayList<>(committed);
         for (Map.Entry<Long, List<BookieId>> secret : local.entrySet()) {
@@ -202,7 +207,7 @@ final class WriteBack {
         return fragments;
     }
 
-    /** Releases what is held. */
+    /** Releases the pending entries. */
     void discard() {
         while (window.size() > 0) {
             window.take();

@@ -21,18 +21,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the adds of all writers of one loop: what one pass of the loop has for a bookie leaves as one batch at its end, whatever ledgers the entries
- * are of. A single add is a batch of one.
+ * Batches the adds of all writers on one loop. The entries for a bookie that accumulate during one pass (iteration) of
+ * the loop are sent as one request at the end of the pass, even if they belong to different ledgers.
  *
- * <p>A writer first packs an entry ({@link #pack}), then adds it to the batch of each bookie of its write set ({@link ToBookie#add}), and is told of
- * the answers by {@link Sender#onAdds}.
+ * <p>A writer encodes an entry with {@link #pack}, adds it to the batch of each bookie in its write set with
+ * {@link BookieBatch#add}, and receives the results through {@link Sender#onAdds}.
  *
- * <p><b>Buffers.</b> Entries of a pass are packed one behind the other into one chunk, so that the bytes of a batch are there already as long as its
- * bookie gets each of them. One that gets only some (striping, other ensembles), or gets entries that are sent again, is sent a copy. A chunk lives as
- * long as any entry of it is pending or being sent. Belongs to one loop.
+ * <p><b>Buffers.</b> The entries of a pass are encoded consecutively into a shared chunk. If a bookie gets a contiguous
+ * run of them, its batch is a slice of that chunk. If it gets only some of them (because of striping or different
+ * ensembles) or gets resent entries, its batch is a copy. A chunk stays allocated while any of its entries is pending
+ * or being sent.
+ *
+ * <p>Thread safety: confined to one loop.
  */
 public final class AddBatcher {
-    /** A quarter of what a bookie reads at once, so that few are split; with its head a batch fits into the smallest limit of frames that a bookie can have, 64 KiB. */
+    /**
+     * The maximum size of a batch. With its header, a batch fits into 64 KiB, the smallest frame size limit that a
+     * bookie can have. That is a quarter of a bookie's socket read, so few batches span two reads.
+     */
     private static final int CHUNK_BYTES_MAX = (64 << 10) - 256;
 
     private static final int ENTRIES_MAX = 512;
@@ -42,12 +48,16 @@ public final class AddBatcher {
     private final Duration timeout;
     private final ByteBufAllocator allocator;
     private final Map<BookieId, ToBookie> batches = new LinkedHashMap<>();
-    private final List<ToBookie> filled = new ArrayList<>(); // of this pass
+    // The batches that received entries in this pass.
+    private final List<ToBookie> filled = new ArrayList<>();
     private final Runnable passEnd = this::passEnd;
 
-    private @Nullable ByteBuf chunk; // of this pass
-    private @Nullable ByteBuf packed; // the entry that was packed last: its bytes are the chunk's last
-    private int packedAt; // where its length stands in the chunk
+    // The chunk that is being filled in this pass.
+    private @Nullable ByteBuf chunk;
+    // The most recently encoded entry, which is at the end of the chunk.
+    private @Nullable ByteBuf packed;
+    // The index of that entry's length prefix in the chunk.
+    private int packedAt;
     private int passBytes;
     private int lastPassBytes;
     private boolean passEndAsked;
@@ -60,10 +70,13 @@ public final class AddBatcher {
         this.allocator = allocator;
     }
 
-    /** The writer of an entry: told what became of its adds. */
+    /** A writer that receives the results of its adds. */
     public interface Sender {
 
-        /** So ended the adds of {@code entries}, from index {@code from} to before {@code to}; the status is meaningless if there is a failure. */
+        /**
+         * Reports the result of the adds of {@code entries[from]} to {@code entries[to - 1]}. The status is only
+         * meaningful if {@code failure} is null.
+         */
         void onAdds(
                 BookieId bookie,
                 int slot,
@@ -74,19 +87,23 @@ public final class AddBatcher {
                 Status status,
                 @Nullable UnreachableException failure);
 
-        /** Adds could not be sent for a reason that nobody foresaw, and will not be: the writer must end, and nobody else (R96). */
+        /**
+         * Reports that adds were not sent because of an unexpected exception. This writer must end; other writers on
+         * the loop continue (R96).
+         */
         void onUnsent(RuntimeException broken);
     }
 
     /** A batch that could not be sent. */
     private record Unsent(Senders senders, RuntimeException broken) {}
 
-    // ---- packing
+    // ---- encoding
 
     /**
-     * The stored form of an entry that is about to be sent. Takes {@code payload} over, also when it throws; the result is the caller's.
+     * Encodes an entry that is about to be sent. Takes ownership of {@code payload}, even on failure; the caller owns
+     * the result.
      *
-     * @param expectedBytes payloads that will follow in this pass, as far as is known: how much to make room for
+     * @param expectedBytes the bytes that are known to follow in this pass, used to size a new chunk
      */
     public ByteBuf pack(
             EntryDigest digest, long ledger, long entry, long lac, long length, ByteBuf payload, long expectedBytes) {
@@ -94,17 +111,13 @@ public final class AddBatcher {
             return digest.pack(ledger, entry, lac, length, payload, allocator);
         }
         int size = digest.overhead() + payload.readableBytes();
-        ByteBuf room;
-        try {
-            room = room(EntryGroup.LENGTH_SIZE + size, expectedBytes);
+        ByteBuf target; try { target = room(EntryGroup.LENGTH_SIZE + size, expectedBytes);
         } catch (RuntimeException unsent) {
             payload.release();
             throw unsent;
         }
-        int at = room.writerIndex();
-        room.writeInt(size);
-        digest.packInto(room, ledger, entry, lac, length, payload);
-        ByteBuf body = room.retainedSlice(at + EntryGroup.LENGTH_SIZE, size);
+        int at = target.writerIndex(); target.writeInt(size); digest.packInto(target, ledger, entry, lac, length, payload);
+        ByteBuf body = target.retainedSlice(at + EntryGroup.LENGTH_SIZE, size);
         packed = body;
         packedAt = at;
         return body;
@@ -126,7 +139,7 @@ public final class AddBatcher {
 
     // ---- sending
 
-    /** The batches for {@code bookie}; the same object each time. */
+    /** Returns the batch for {@code bookie}, which is the same object on every call. */
     public ToBookie to(BookieId bookie) {
         return batches.computeIfAbsent(bookie, ToBookie::new);
     }
@@ -149,9 +162,9 @@ public final class AddBatcher {
         filled.clear();
         endChunk();
         if (!unsent.isEmpty()) {
-            List<Unsent> told = unsent;
+            List<Unsent> failed = unsent;
             unsent = new ArrayList<>();
-            told.forEach(each -> each.senders.unsent(each.broken));
+            failed.forEach(each -> each.senders.unsent(each.broken));
         }
     }
 
@@ -169,15 +182,21 @@ public final class AddBatcher {
         }
     }
 
-    /** The entries for one bookie that will leave together. Their bytes are a part of the chunk, or copies. */
+    /**
+     * The entries that will be sent to one bookie in one request. Their bytes are either a range of the chunk or a
+     * private copy.
+     */
     public final class ToBookie {
         private final BookieId bookie;
         private Senders senders = new Senders();
         private byte[] key = new byte[0];
-        private int from; // in the chunk
-        private int to; // in the chunk; 0 if the entries are copied
+        // The start of the range in the chunk.
+        private int from;
+        // The end of the range in the chunk, or 0 if the entries are copied.
+        private int to;
         private @Nullable ByteBuf copies;
-        private boolean listed; // among those filled
+        // Whether this batch is in the filled list.
+        private boolean listed;
 
         private ToBookie(BookieId bookie) {
             this.bookie = bookie;
@@ -187,7 +206,10 @@ public final class AddBatcher {
             return bookie;
         }
 
-        /** Sends an entry before the pass has ended; {@code body} is borrowed, {@code masterKey} not to be changed. */
+        /**
+         * Adds an entry, which is sent by the end of this pass. Borrows {@code body}. {@code masterKey} must not be
+         * modified afterwards.
+         */
         public void add(Sender sender, int slot, int tenure, long entry, byte[] masterKey, ByteBuf body) {
             endPass();
             if (senders.count == ENTRIES_MAX || key != masterKey && !Arrays.equals(key, masterKey)) {
@@ -248,7 +270,8 @@ public final class AddBatcher {
                 senders = new Senders();
                 try {
                     bookies.add(bookie, new Request.GroupAdd(Tag.V2, key, sent.count, bytes), timeout, sent);
-                } catch (RuntimeException broken) { // the loop has other writers
+                } catch (RuntimeException broken) {
+                    // Contain the failure, because other writers share this loop.
                     bytes.release();
                     unsent.add(new Unsent(sent, broken));
                 }
@@ -256,22 +279,31 @@ public final class AddBatcher {
         }
     }
 
-    /** Whose entries a batch has, in its order: entries of one sender that follow each other are one section. */
+    /**
+     * Maps the entries of a batch back to their writers. Consecutive entries with the same writer, slot and tenure form
+     * one section.
+     */
     private static final class Senders implements Bookies.AddListener {
         private static final int ENTRIES_FIRST = 16;
         private static final int SECTIONS_FIRST = 4;
 
-        private static final int MARKS = 3; // of each section
+        // Elements per section in the sections array, at the following three offsets.
+        private static final int MARKS = 3;
         private static final int SLOT = 0;
         private static final int TENURE = 1;
-        private static final int END = 2; // entries up to before this one, from where the section before ends
+        // The exclusive end index of the section's entries. A section starts where the previous one ends.
+        private static final int END = 2;
 
         private int count;
         private long[] entries = new long[ENTRIES_FIRST];
-        private Sender[] senders = new Sender[SECTIONS_FIRST]; // of each section
-        private int[] marks = new int[SECTIONS_FIRST * MARKS]; // of each section
-        private int last = -1; // section
-        private int told; // section that was told of last: the next one to be told of is rarely before
+        // The writer of each section.
+        private Sender[] senders = new Sender[SECTIONS_FIRST];
+        // The slot, tenure and end of each section.
+        private int[] marks = new int[SECTIONS_FIRST * MARKS];
+        // The index of the last section.
+        private int last = -1;
+        // The section that was reported last. The search resumes there, because results usually arrive in order.
+        private int told;
 
         private void add(Sender sender, int slot, int tenure, long entry) {
             if (count == entries.length) {
@@ -313,7 +345,7 @@ public final class AddBatcher {
             return marks[section * MARKS + which];
         }
 
-        /** The batch was not sent, because of {@code broken}: tells each sender once. */
+        /** Tells each writer, once, that the batch could not be sent. */
         private void unsent(RuntimeException broken) {
             new LinkedHashSet<>(Arrays.asList(senders).subList(0, last + 1)).forEach(sender -> sender.onUnsent(broken));
         }

@@ -24,14 +24,19 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
 /**
- * What the handles of one loop share: connections, opinions about bookies, and the list of the handles themselves. Belongs to that
- * loop.
+ * The client state that all writers, readers and recoveries on one event loop share: the bookie connections, the lists
+ * of failed and slow bookies, and the set of open handles.
+ *
+ * <p>Thread safety: confined to that loop.
  */
 public final class ClientLoop {
-    /** A bookie that failed a read is asked last for this long; short, since asking it first costs one hedge at most. */
+    /**
+     * How long a bookie that failed a read is tried last. This is short, because trying it first costs at most one
+     * speculative read.
+     */
     private static final Duration SLOW_STAY = Duration.ofSeconds(5);
 
-    /** How much longer than the first time a bookie that fails again and again is kept out at most. */
+    /** The maximum factor by which repeated failures lengthen a bookie's quarantine. */
     private static final int QUARANTINE_GROWTH = 4;
 
     private final Loop loop;
@@ -108,52 +113,52 @@ public final class ClientLoop {
         return config;
     }
 
-    /** How large entries may be. */
+    /** Returns the current limit on the size of an entry. */
     public EntryLimit entryLimit() {
         return entryLimit;
     }
 
-    /** The loop's clock, read once per pass. */
+    /** Returns the loop's clock in nanoseconds, which is read once per pass. */
     public long nanos() {
         return clock.nanos();
     }
 
-    /** What its readers count. */
+    /** Returns the metrics of this loop's readers. */
     public ReadMeters meters() {
         return meters;
     }
 
-    /** What its writers and recoveries count. */
+    /** Returns the metrics of this loop's writers and recoveries. */
     public ClientMetrics metrics() {
         return metrics;
     }
 
-    /** Where decisions stay readable. */
+    /** Returns the store for decision traces. */
     public KeptTraces traces() {
         return traces;
     }
 
-    /** How patient its recoveries are. */
+    /** Returns the grace periods and read-ahead limit of recoveries. */
     public RecoveryLimits recoveryLimits() {
         return recoveryLimits;
     }
 
-    /** Bookies that failed a write: they get no new fragments for a while. */
+    /** Returns the bookies that recently failed a write, which are excluded from new fragments. */
     public Quarantine quarantine() {
         return quarantine;
     }
 
-    /** Bookies that failed a read: they are asked last for a while. */
+    /** Returns the bookies that recently failed a read or were slow, which are tried last. */
     public Quarantine slow() {
         return slow;
     }
 
-    /** When its writers announce what they confirmed. */
+    /** Returns the rate limiter for the explicit LAC updates of this loop's writers. */
     public LacAnnouncer.Pace lacPace() {
         return lacPace;
     }
 
-    /** Which copy its readers ask for. */
+    /** Returns the selector that chooses the replica for a read. */
     public ReplicaSelector replicas() {
         return replicas;
     }
@@ -162,43 +167,49 @@ public final class ClientLoop {
         return registered.get();
     }
 
-    /** The registered bookies, with the properties that they publish. */
+    /** Returns the registered bookies, with the properties that they publish. */
     public Membership membership() {
         return membership.get();
     }
 
-    /** Whether {@code bookie} promises that its fence is on disk before it says no (R24); stock ones do not. */
+    /**
+     * Returns whether {@code bookie} makes its fence durable before it responds that it lacks an entry (R24). Apache
+     * BookKeeper bookies do not.
+     */
     public boolean fencesDurably(BookieId bookie) {
         return features.test(bookie, BookieServiceInfo.DURABLE_FENCE);
     }
 
-    /** Sends its writers' adds. */
+    /** Returns the batcher that sends the adds of this loop's writers. */
     public AddBatcher batcher() {
         return batcher;
     }
 
-    /** Whether {@code bookie} knows strided reads; stock ones would close the connection. */
+    /** Returns whether {@code bookie} supports strided reads. Apache BookKeeper bookies would close the connection. */
     public boolean readsStrided(BookieId bookie) {
         return features.test(bookie, BookieServiceInfo.STRIPED_BATCH_READ);
     }
 
-    /** Whether {@code bookie} lists a part of a ledger's entries; others list all. */
+    /** Returns whether {@code bookie} can list a range of a ledger's entries. Other bookies always list all entries. */
     public boolean listsParts(BookieId bookie) {
         return features.test(bookie, BookieServiceInfo.ENTRY_LIST_RANGE);
     }
 
-    /** An ensemble for a new ledger; quarantined bookies only when there are too few others, since a suspicion is no proof. */
+    /**
+     * Chooses the ensemble of a new ledger. Quarantined bookies are used only if there are too few others, because they
+     * may well be healthy again.
+     */
     public Choice newEnsemble(Replication replication) {
         Choice choice = placement.newEnsemble(replication, candidates(), quarantine.reasons());
         return choice.complete() ? choice : placement.newEnsemble(replication, candidates(), Map.of());
     }
 
-    /** Replacements for failed slots, none of them quarantined (R46 step 3). */
+    /** Chooses replacements for failed slots, excluding quarantined bookies (R46). */
     public Choice replacements(Replication replication, List<BookieId> members, List<Integer> slots) {
         return placement.replacements(replication, members, slots, candidates(), quarantine.reasons());
     }
 
-    /** Notes an open handle; one that comes after the close is closed at once. */
+    /** Registers an open handle. If the client is already closed, the handle is closed immediately. */
     public void opened(Handle handle) {
         handles.add(handle);
         if (closed) {
@@ -217,12 +228,15 @@ public final class ClientLoop {
         new ArrayList<>(handles).forEach(Handle::onMembership);
     }
 
-    /** Whether its handles were told to end. */
+    /** Returns whether the handles have been told to close. */
     public boolean closed() {
         return closed;
     }
 
-    /** Ends every handle. Completes when the last has left: writers stay until each copy that is on its way has arrived, or is noted as missing. */
+    /**
+     * Closes every handle. The promise completes when all have unregistered. A writer stays registered until each of
+     * its adds in flight has succeeded or been recorded as missing.
+     */
     public Promise<Void> end() {
         closed = true;
         new ArrayList<>(handles).forEach(Handle::onClientClosed);
@@ -232,22 +246,22 @@ public final class ClientLoop {
         return ended;
     }
 
-    /** Ends every handle, and closes the connections. */
+    /** Closes every handle and the connections. */
     public void close() {
         end();
         connections.close().run();
     }
 
-    /** The connections of a loop and how to close them. */
+    /** The bookie connections of a loop, and the action that closes them. */
     public record Connections(Bookies bookies, Runnable close) {}
 
-    /** A writer, reader or recovery that is open. */
+    /** An open writer, reader or recovery. */
     public interface Handle {
 
-        /** The set of registered bookies changed. */
+        /** Called when the set of registered bookies has changed. */
         public default void onMembership() {}
 
-        /** The client is being closed: end. */
+        /** Called when the client is closing. The handle must end and unregister. */
         void onClientClosed();
     }
 }

@@ -6,28 +6,34 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
 import io.daybook.ledger.LedgerException;
 
-/** What the writers and recoveries of one loop count; its readers have {@link ReadMeters}. Belongs to that loop. */
+/** The metrics of the writers and recoveries on one loop. Readers use {@link ReadMeters}. Updated only on that loop. */
 public final class ClientMetrics {
 
-    /** From the moment when the loop took an entry until it was acknowledged: an ack quorum has it on disk, and all before it. */
+    /**
+     * The time from when the loop accepts an entry until it is confirmed, meaning that it and all earlier entries are
+     * on disk on an ack quorum.
+     */
     public final Timer appends;
 
-    /** Payload of the entries taken. */
+    /** The payload bytes of accepted entries. */
     public final Counter appendedBytes;
 
-    /** Entries that were not acknowledged, those included that found the window full. */
+    /** Failed appends, including those refused because the window was full. */
     public final FailureCounter unappended;
 
-    /** From the first bookie's answer until the entry was acknowledged; of each writer one entry at a time. */
+    /**
+     * The time from an entry's first bookie acknowledgement until it is confirmed. Sampled for one entry at a time per
+     * writer.
+     */
     public final Timer quorums;
 
-    /** Changes of the bookies of a fragment, during which nothing is acknowledged. */
+    /** The duration of ensemble changes, during which no entry is confirmed. */
     public final Timer ensembleChanges;
 
-    /** Recoveries that found the end of their ledger. */
+    /** The duration of successful recoveries. */
     public final Timer recoveries;
 
-    /** Those that did not. */
+    /** Failed recoveries. */
     public final FailureCounter unrecovered;
 
     public ClientMetrics(Metrics metrics) {

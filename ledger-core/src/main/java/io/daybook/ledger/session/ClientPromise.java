@@ -6,7 +6,7 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerException.Outcome;
 import java.util.concurrent.RejectedExecutionException;
 
-/** What a caller of the client waits for: if its loop ends first, it fails as after a close. */
+/** A promise that is returned to the application. If its loop stops first, it fails with {@code HandleClosed}. */
 public final class ClientPromise<T> extends Promise<T> {
     private long sinceNanos;
 
@@ -14,19 +14,19 @@ public final class ClientPromise<T> extends Promise<T> {
         super(loop);
     }
 
-    /** An incomplete promise of {@code loop}. */
+    /** Creates an incomplete promise on {@code loop}. */
     public static <T> ClientPromise<T> of(Loop loop) {
         ClientPromise<T> promise = new ClientPromise<>(loop);
         loop.keep(promise);
         return promise;
     }
 
-    /** When the loop took what is waited for, by its clock; 0 until then. Only on the loop. */
+    /** Returns when the operation started, by the loop's clock, or 0 if it has not. Must be called on the loop. */
     public long sinceNanos() {
         return sinceNanos;
     }
 
-    /** The loop takes now what is waited for. */
+    /** Records when the operation started on the loop, for latency metrics. */
     public void begins(long nanos) {
         sinceNanos = nanos;
     }
@@ -34,7 +34,7 @@ public final class ClientPromise<T> extends Promise<T> {
     @Override
     protected Throwable onLoopEnded(RejectedExecutionException why) {
         LedgerException closed = new LedgerException.HandleClosed(
-                Outcome.UNKNOWN, "the ledger client has ended (%s); open another one".formatted(why.getMessage()));
+                Outcome.UNKNOWN, "the ledger client has stopped (%s); connect again".formatted(why.getMessage()));
         closed.addSuppressed(why);
         return closed;
     }

@@ -5,8 +5,8 @@ import io.daybook.base.config.DataSize;
 import java.time.Duration;
 
 /**
- * What writers, readers and recoveries take from the configuration of their client, {@code ClientConfig}, which
- * explains each.
+ * The settings that writers, readers and recoveries use. {@code ClientConfig} implements this interface and documents
+ * each setting.
  *
  * @hidden
  */
@@ -33,9 +33,9 @@ public interface ClientSettings {
 
     DataSize frameSizeMax();
 
-    /** Largest payload of one entry, in bytes. */
+    /** Returns the maximum payload size of an entry, in bytes. */
     int payloadBytesMax();
 
-    /** Whether adds and reads go over the v2 format. */
+    /** Returns whether adds and reads use version 2 of the wire protocol. */
     boolean usesV2();
 }

@@ -7,11 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last decisions taken for one ledger, as sentences (R98): ensemble changes, verdicts, seals. Bounded: the oldest are forgotten and
- * counted. Belongs to the handle's loop.
+ * A bounded in-memory log of the decisions that a writer or recovery made for one ledger, such as ensemble changes and
+ * the choice of the last entry (R98). When it is full, the oldest decisions are dropped and counted.
+ *
+ * <p>Thread safety: confined to the loop of the writer or recovery.
  */
 public final class DecisionTrace {
-    private static final int DECISIONS_MAX = 256; // a recovery of a full window leaves ten lines, a change three
+    // Recovering a full window takes about ten lines, and an ensemble change about three.
+    private static final int DECISIONS_MAX = 256;
 
     private final LedgerId ledger;
     private final int decisionsMax;
@@ -27,7 +30,7 @@ public final class DecisionTrace {
         this.decisionsMax = decisionsMax;
     }
 
-    /** One that keeps nothing, and spends nothing on putting sentences together. */
+    /** Returns a trace that discards all decisions without formatting them. */
     public static DecisionTrace none(LedgerId ledger) {
         return new DecisionTrace(ledger, 0);
     }
@@ -47,18 +50,18 @@ public final class DecisionTrace {
         decisions.addLast(format.formatted(values));
     }
 
-    /** Oldest first. */
+    /** Returns the retained decisions, oldest first. */
     public List<String> decisions() {
         return new ArrayList<>(decisions);
     }
 
-    /** One line per decision, numbered from the first one ever taken. */
+    /** Returns one line per decision. The numbering includes the dropped decisions. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder("ledger ").append(ledger).append('\n');
         long number = forgotten;
         if (forgotten > 0) {
-            text.append("  (").append(forgotten).append(" earlier decisions forgotten)\n");
+            text.append("  (").append(forgotten).append(" earlier decisions dropped)\n");
         }
         for (String decision : decisions) {
             text.append("  ").append(++number).append(". ").append(decision).append('\n');

@@ -6,11 +6,12 @@ import io.daybook.ledger.Replication;
 import java.util.List;
 
 /**
- * The bookies of the last fragment, slot by slot, with the tenure of each (R42). A tenure begins when a bookie enters a slot; what a
- * bookie says about an earlier one does not count. Belongs to one state machine.
+ * The bookies of a ledger's last fragment, by slot, with the tenure of each. A <i>tenure</i> is a number that changes
+ * whenever a bookie takes or retakes a slot. Requests carry it, so that responses from an earlier tenure can be ignored
+ * (R42). Not thread-safe.
  */
 public final class Ensemble {
-    /** Slots are bits of a long. */
+    /** The maximum ensemble size. Sets of slots are stored as bit masks in a long. */
     public static final int SLOTS_MAX = 64;
 
     private final Replication replication;
@@ -39,19 +40,20 @@ public final class Ensemble {
     }
 
     public int tenure(int slot) {
-        return lastTenure == 0 ? 0 : tenures[slot]; // most ensembles never change, and need not be looked up
+        // Most ensembles never change, so skip the array access in that case.
+        return lastTenure == 0 ? 0 : tenures[slot];
     }
 
     public List<BookieId> members() {
         return List.of(members);
     }
 
-    /** Whether {@code bookie} is at {@code slot} now, and has been since {@code tenure} began. */
+    /** Returns whether {@code bookie} currently holds {@code slot} with the given tenure. */
     public boolean serves(int slot, BookieId bookie, int tenure) {
         return tenure(slot) == tenure && members[slot].equals(bookie);
     }
 
-    /** The slots that have another bookie in {@code next}. */
+    /** Returns a bit mask of the slots that have a different bookie in {@code next}. */
     public long differing(List<BookieId> next) {
         Check.state(next.size() == members.length, "%s bookies cannot replace %s", next.size(), members.length);
         long differing = 0;
@@ -63,10 +65,10 @@ public final class Ensemble {
         return differing;
     }
 
-    /** Puts {@code next} into place; returns the slots that changed hands. */
+    /** Replaces the members with {@code next}, and returns a bit mask of the slots that changed. */
     public long install(List<BookieId> next) {
         long replaced = differing(next);
-        Check.state(next.stream().distinct().count() == next.size(), "a bookie stands twice in %s", next);
+        Check.state(next.stream().distinct().count() == next.size(), "a bookie appears twice in %s", next);
         for (int slot = 0; slot < members.length; slot++) {
             members[slot] = next.get(slot);
         }
@@ -74,7 +76,7 @@ public final class Ensemble {
         return replaced;
     }
 
-    /** Begins a new tenure in each of {@code slots}. */
+    /** Starts a new tenure for each slot in a bit mask. */
     public void renew(long slots) {
         for (int slot = 0; slot < members.length; slot++) {
             if ((slots & 1L << slot) != 0) {
@@ -83,7 +85,9 @@ public final class Ensemble {
         }
     }
 
-    /** Whether each write set still has an ack quorum of slots outside {@code failed} (R46 step 4). */
+    /**
+     * Returns whether every write set still has an ack quorum without the slots in the bit mask {@code failed} (R46).
+     */
     public boolean keepsAckQuorum(long failed) {
         for (int start = 0; start < members.length; start++) {
             int healthy = 0;

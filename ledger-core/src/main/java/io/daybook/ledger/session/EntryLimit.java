@@ -8,30 +8,37 @@ import io.daybook.ledger.metadata.RegisteredBookie;
 import java.util.function.Supplier;
 
 /**
- * How large the payload of an entry may be: it has to fit into a frame of this client, and of every bookie that takes new entries, since each of them may get
- * a copy, be it in the place of one that fails. A bookie closes a connection that brings more, so that an entry over the limit is refused before it is sent.
+ * Computes the maximum payload size of an entry. An entry must fit into the frame size limit of this client and of
+ * every writable bookie, because any of them may become a replacement. A bookie closes a connection that carries a
+ * larger frame, so an oversized entry is refused before it is sent.
  *
- * <p>Bookies announce the limit with their registration, stock ones do not. Safe from any thread.
+ * <p>Daybook bookies advertise their limit in their registration; Apache BookKeeper bookies do not.
+ *
+ * <p>Thread safety: safe from any thread.
  */
 public final class EntryLimit {
-    /** Room that a frame needs around a payload, with a margin for what requests may grow. */
+    /** The bytes that a frame needs in addition to the payload, with a margin for future request fields. */
     public static final int FRAME_OVERHEAD = 256;
 
     private final ClientSettings config;
     private final Supplier<Membership> members;
     private volatile Limit limit;
 
-    /** What holds for one list of bookies. */
+    /** The limit for one snapshot of the registered bookies, with its reason for error messages. */
     private record Limit(Membership members, int payloadBytesMax, String why) {}
 
-    /** @param members the registered bookies as they are known now; the same object as long as nothing has changed */
+    /**
+     * Creates the limit.
+     *
+     * @param members supplies the registered bookies, and returns the same object until they change
+     */
     public EntryLimit(ClientSettings config, Supplier<Membership> members) {
         this.config = config;
         this.members = members;
         this.limit = of(Membership.UNKNOWN);
     }
 
-    /** Largest payload for which frames of {@code frameBytesMax} bytes have room; at least 0. */
+    /** Returns the largest payload that fits into a frame of {@code frameBytesMax} bytes, or 0 if none does. */
     public static int payloadBytesMax(long frameBytesMax) {
         return (int) Math.max(0, Math.min(Integer.MAX_VALUE, frameBytesMax) - FRAME_OVERHEAD);
     }
@@ -40,7 +47,7 @@ public final class EntryLimit {
         return current().payloadBytesMax;
     }
 
-    /** Why an entry with a payload of so many bytes is not sent. */
+    /** Returns the failure for a payload that exceeds the limit. */
     public LedgerException.TooLarge refusal(int payloadBytes, LedgerId ledger) {
         Limit now = current();
         return new LedgerException.TooLarge(
@@ -49,8 +56,8 @@ public final class EntryLimit {
     }
 
     /**
-     * Bookies that announce no limit did not take an entry with a payload of so many bytes. Holds until the list of bookies changes, as it does when one of them starts
-     * again.
+     * Lowers the limit after bookies that advertise none have rejected a payload of this size. The lower limit applies
+     * until the registered bookies change, for example because one restarts.
      */
     public void learn(int payloadBytes) {
         Limit now = current();
@@ -58,7 +65,7 @@ public final class EntryLimit {
             limit = new Limit(
                     now.members,
                     payloadBytes - 1,
-                    "bookies closed the connection that brought one of %d".formatted(payloadBytes));
+                    "bookies closed the connection when they received an entry of %d bytes".formatted(payloadBytes));
         }
     }
 
@@ -78,7 +85,7 @@ public final class EntryLimit {
         for (RegisteredBookie bookie : now.writable().values()) {
             if (bookie.frameBytesMax() < frame) {
                 frame = bookie.frameBytesMax();
-                why = "bookie %s takes frames of at most %s (bookie.frame-size-max)"
+                why = "bookie %s accepts frames of at most %s (bookie.frame-size-max)"
                         .formatted(bookie.id(), DataSize.bytes(frame));
             }
         }

@@ -16,8 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leaves the decisions about a ledger where another process can read them (R98): a few lines of text beside its record, the newest last.
- * The best that can be done without anybody waiting for it: a trace that cannot be kept is counted and logged once. Belongs to one loop.
+ * Stores the decision traces of ledgers in the metadata store, where other processes can read them (R98). Each ledger
+ * keeps its most recent lines, oldest first.
+ *
+ * <p>Storing is best effort, and no operation waits for it. Failures are counted, and only the first is logged.
+ *
+ * <p>Thread safety: confined to one loop.
  */
 public final class KeptTraces {
     private static final Logger LOG = LoggerFactory.getLogger(KeptTraces.class);
@@ -25,20 +29,25 @@ public final class KeptTraces {
     static final int LINES_MAX = 64;
     static final int BYTES_MAX = 8 << 10;
 
-    /** Characters of one line; what is longer is cut. */
+    /** The maximum length of a line in characters. Longer lines are truncated. */
     private static final int LINE_MAX = 512;
 
     private final LedgerNotes records;
     private final Loop loop;
-    private final Map<LedgerId, Promise<Void>> underWay = new LinkedHashMap<>(); // the last of each ledger
-    private long lost; // traces that could not be kept
+    // The latest write in flight for each ledger.
+    private final Map<LedgerId, Promise<Void>> underWay = new LinkedHashMap<>();
+    // The number of traces that could not be stored.
+    private long lost;
 
     KeptTraces(LedgerNotes records, Loop loop) {
         this.records = records;
         this.loop = loop;
     }
 
-    /** Adds what {@code trace} has to what is kept of its ledger; {@code who} took the decisions. */
+    /**
+     * Appends the decisions of {@code trace} to the ledger's stored trace, under a heading with the time and
+     * {@code author}.
+     */
     public void keep(DecisionTrace trace, String who) {
         List<String> decisions = trace.decisions();
         if (decisions.isEmpty()) {
@@ -52,56 +61,42 @@ public final class KeptTraces {
         Futures.whenDone(keeping, loop, (kept, failure) -> {
             underWay.remove(trace.ledger(), keeping);
             if (failure instanceof MetaException closed && closed.kind() == MetaException.Kind.REFUSED) {
-                LOG.debug("ledger={} the client was closed before its decisions were kept", trace.ledger());
+                LOG.debug("ledger={} the client was closed before its decision trace was stored", trace.ledger());
             } else if (failure != null && lost++ == 0) {
                 LOG.warn(
-                        "ledger={} its decisions were not kept for others to see, nor will any log line tell of the next ones that are not: {}",
+                        "ledger={} could not store its decision trace; further failures of this kind are not logged: {}",
                         trace.ledger(),
                         failure.getMessage());
             }
         });
     }
 
-    /** What is kept of {@code ledger}, oldest line first, with what is just being added here; empty if nothing is. */
+    /**
+     * Reads a ledger's stored trace, oldest line first, after any write of this object that is in flight. The list is
+     * empty if there is no trace.
+     */
     public Promise<List<String>> of(LedgerId ledger) {
-        Promise<List<String>> result = loop.promise();
-        Promise<Void> keeping = underWay.get(ledger);
-        if (keeping == null) {
-            keeping = loop.promise();
-            keeping.complete(null);
-        }
-        Futures.whenDone(
-                keeping,
-                loop,
-                (kept, unkept) -> Futures.whenDone(read(ledger), loop, (lines, failure) -> {
-                    if (lines != null) {
-                        result.complete(lines);
-                    } else {
-                        result.completeExceptionally(failure);
-                    }
-                }));
-        return result;
-    }
+        Promise<Void> write = underWay.get(ledger); return write == null ? read(ledger) : write.exceptionally(alreadyLogged -> null).thenCompose(done -> read(ledger)); }
 
     private Promise<List<String>> read(LedgerId ledger) {
         return records.read(ledger, loop).thenApply(data -> lines(data == null ? new byte[0] : data));
     }
 
-    /** Forgets what is kept of a deleted ledger. */
+    /** Removes the trace of a deleted ledger. */
     public void forget(LedgerId ledger) {
         Futures.whenDone(records.remove(ledger, loop), loop, (gone, failure) -> {
             if (failure != null) {
-                LOG.debug("ledger={} its trace stays although it was deleted: {}", ledger, failure.getMessage());
+                LOG.debug("ledger={} could not remove the decision trace of the deleted ledger: {}", ledger, failure.getMessage());
             }
         });
     }
 
-    /** Traces that could not be kept. */
+    /** Returns the number of traces that could not be stored. */
     long lost() {
         return lost;
     }
 
-    /** Old lines, then fresh ones; the oldest give way. */
+    /** Appends {@code fresh} to the stored lines, and drops the oldest lines to stay within the limits. */
     static byte[] merged(byte[] old, List<String> fresh) {
         List<String> all = new ArrayList<>(lines(old));
         all.addAll(fresh);

@@ -7,8 +7,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells bookies the last confirmed id when no entry is there to carry it: when the window is empty at the end of a pass, which is when frames leave, at
- * once unless many other writers of the loop do so too ({@link Pace}), but at most once per 200 µs (R63b). Belongs to the writer's loop.
+ * Decides when a writer sends an explicit LAC to its bookies, which is needed when no later entry carries it (R63b).
+ *
+ * <p>The LAC is sent at the end of a loop pass in which the writer became idle, and at most once per 200 µs. If many
+ * writers on the loop want to send at the same time, {@link RateLimiter} delays some of them.
+ *
+ * <p>Thread safety: confined to the writer's loop.
  */
 public final class LacAnnouncer {
     private static final long SPACING_NANOS = 200_000;
@@ -23,7 +27,8 @@ public final class LacAnnouncer {
     private long lastSentNanos;
     private boolean everSent;
     private Loop.@Nullable Timer timer;
-    private boolean waits; // for the end of the pass or its turn
+    // Whether a callback is scheduled for the end of the pass or with the rate limiter.
+    private boolean waits;
     private long latest = -1;
     private boolean idle;
     private boolean stopped;
@@ -34,7 +39,7 @@ public final class LacAnnouncer {
         this.send = send;
     }
 
-    /** The state after an event: the last confirmed id, and whether nothing is queued or in flight. */
+    /** Records the writer's state after an event: its LAC, and whether no append is queued or in flight. */
     public void update(long lastAddConfirmed, boolean nothingInFlight) {
         latest = lastAddConfirmed;
         idle = nothingInFlight;
@@ -44,7 +49,7 @@ public final class LacAnnouncer {
         }
     }
 
-    /** What was confirmed in this pass may have called forth the next entry, which says the same. */
+    /** Checks again before sending, because a callback in this pass may have appended an entry that carries the LAC. */
     private void onPassEnd() {
         waits = false;
         if (!isDue()) {
@@ -65,7 +70,7 @@ public final class LacAnnouncer {
         return idle && latest > announced && !stopped;
     }
 
-    /** Announces now if there is anything new, idle or not; the first time also that nothing is confirmed. */
+    /** Sends the LAC now if it has advanced, even if the writer is not idle. The first call also sends a LAC of -1. */
     public void now() {
         if ((latest > announced || !everSent) && !stopped) {
             announce();
@@ -100,32 +105,36 @@ public final class LacAnnouncer {
     }
 
     /**
-     * How soon the writers of one loop announce what they confirmed (R63b): a few at once. When many windows fall empty at the same time the
-     * others wait for a millisecond, since most of them send an entry before, and that says the same. Belongs to the loop.
+     * Limits the explicit LAC updates of all writers on one loop (R63b). A few are sent immediately. When many writers
+     * become idle at the same time, the rest wait for a millisecond, because most will have appended an entry that
+     * carries the LAC by then. Confined to the loop.
      */
     public static final class Pace {
-        /** So many go at once within each period; one writer alone never sends more (R63b). */
+        /** The number of updates that are sent immediately in each period. A single writer never reaches it (R63b). */
         public static final int AT_ONCE = 4;
 
         private static final long PERIOD_NANOS = 200_000;
 
-        /** With the spacing of one writer's announcements less than 2 ms, the time in which a last entry must become visible. */
+        /**
+         * The delay of the other updates. Together with a writer's minimum interval it stays below 2 ms, the target for
+         * making the last entry visible.
+         */
         static final long WAIT_NANOS = 1_000_000;
 
         private final Loop loop;
-        private List<Runnable> waiting = new ArrayList<>(); // at most one of each writer
+        // The delayed updates, at most one per writer.
+        private List<Runnable> waiting = new ArrayList<>();
         private long periodBegan;
-        private int sent; // in this period
+        // The number of updates sent in the current period.
+        private int sent;
 
         public Pace(Loop loop) {
             this.loop = loop;
         }
 
-        /** Whether an announcement may go now; if not, it belongs to {@link #later}. */
+        /** Takes a permit to send an update now. If this returns false, the caller must use {@link #defer}. */
         boolean atOnce() {
-            long now = loop.clock().nanos();
-            if (sent == 0 || now - periodBegan >= PERIOD_NANOS) {
-                periodBegan = now;
+            long nowNanos = loop.clock().nanos(); if (sent == 0 || nowNanos - periodBegan >= PERIOD_NANOS) { periodBegan = nowNanos;
                 sent = 0;
             }
             if (sent == AT_ONCE) {
@@ -135,9 +144,8 @@ public final class LacAnnouncer {
             return true;
         }
 
-        /** Runs {@code turn} within a millisecond. */
-        void later(Runnable turn) {
-            waiting.add(turn);
+        /** Runs {@code update} within a millisecond. */
+        void later(Runnable update) { waiting.add(update);
             if (waiting.size() == 1) {
                 loop.schedule(WAIT_NANOS, this::takeTurns);
             }

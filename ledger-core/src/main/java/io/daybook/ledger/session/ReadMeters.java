@@ -6,7 +6,10 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
 import io.daybook.ledger.LedgerException;
 
-/** What the readers of one loop count, and what they and its recoveries found wrong with copies (R62). Belongs to that loop; read by anyone. */
+/**
+ * The metrics of the readers on one loop, including corrupt replicas that recoveries find (R62). Updated only on that
+ * loop, and readable from any thread.
+ */
 public final class ReadMeters {
     private final Metrics metrics;
     private final Timer reads;
@@ -26,34 +29,34 @@ public final class ReadMeters {
         this.hedged = metrics.counter("daybook.client.read.hedged");
     }
 
-    /** Where they are. */
+    /** Returns the registry that holds these metrics. */
     Metrics metrics() {
         return metrics;
     }
 
-    /** Entries came in one answer, {@code nanos} after the first of {@code asked} bookies was asked for them. */
+    /** Records a successful read that took {@code nanos} and was sent to {@code attempts} bookies. */
     public void onRead(long nanos, int asked) {
         reads.record(nanos);
         tries.add(asked);
     }
 
-    /** Entries could not be read, although {@code asked} bookies were asked. */
+    /** Records a read that failed after it was sent to {@code attempts} bookies. */
     public void onUnread(LedgerException why, int asked) {
         unread.count(why);
         tries.add(asked);
     }
 
-    /** A bookie sent a copy, or a last confirmed id, that fails its digest: damage, never absence. */
+    /** Records an entry or explicit LAC that failed digest verification. */
     public void onDamaged() {
         damaged.increment();
     }
 
-    /** A second bookie was asked because the first was slow. */
+    /** Records a speculative read, which was sent to another bookie because the first was slow. */
     public void onHedged() {
         hedged.increment();
     }
 
-    /** A confirmed entry turned out to be on none of its bookies. */
+    /** Records a confirmed entry that none of its bookies has. */
     public void onLost() {
         lost.increment();
     }

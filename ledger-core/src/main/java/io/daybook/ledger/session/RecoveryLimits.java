@@ -5,11 +5,12 @@ import io.daybook.base.error.Check;
 import java.time.Duration;
 
 /**
- * How patient a recovery is, and how far it reads ahead. No safety hangs on any of these; simulations draw smaller ones.
+ * The grace periods and the read-ahead limit of a recovery. Correctness does not depend on them, and simulations use
+ * smaller values.
  *
- * @param fenceGrace how long slow bookies may still raise the starting point once enough are fenced
- * @param absenceGrace how long a slow bookie may still contradict that the end is reached (R53)
- * @param windowEntries entries read ahead and being written back, at most
+ * @param fenceGrace how long to wait for the remaining bookies, which may report a higher LAC, once enough are fenced
+ * @param absenceGrace how long to wait for a slow bookie that may still have an entry that enough others lack (R53)
+ * @param windowEntries the maximum number of entries that are being read ahead or written back
  * @hidden
  */
 @Internal
@@ -18,6 +19,6 @@ public record RecoveryLimits(Duration fenceGrace, Duration absenceGrace, int win
             new RecoveryLimits(Duration.ofMillis(200), Duration.ofSeconds(1), 4096);
 
     public RecoveryLimits {
-        Check.argument(windowEntries >= 1, "a recovery cannot read %s entries ahead", windowEntries);
+        Check.argument(windowEntries >= 1, "windowEntries is %s but must be at least 1", windowEntries);
     }
 }

@@ -10,26 +10,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which copy of an entry is read: in which order its bookies are asked, and when a second one is asked because the first is slow. Belongs to one loop,
- * whose readers share it.
+ * Chooses the order in which the replicas of an entry are read, and decides when to send a speculative (hedged) read to
+ * a second bookie.
  *
- * <p><b>Order.</b> Bookies that failed or were slow lately come last. Of the others, each run of consecutive entries, some megabytes, prefers the same ones,
- * so that one disk reads on while others rest.
+ * <p><b>Order.</b> Bookies that recently failed or were slow come last. Among the others, each run of a few megabytes
+ * of consecutive entries prefers the same bookies, so that their disks read sequentially.
  *
- * <p><b>Hedging.</b> A second bookie is asked after about twice the time within which 99 of 100 answers of that kind come lately, but only for one read in
- * twenty, so that bookies that are all slow are not asked twice as much. After the longest delay it is asked in any case, and the slow one comes last from
- * then on. An error is no hedge: after one the next bookie is asked at once.
+ * <p><b>Hedging.</b> A read is hedged after about twice the recent 99th percentile latency of its kind. Only one read
+ * in twenty may be hedged, so that the load does not double when all bookies are slow. After the maximum delay a read
+ * is always hedged, and its bookie is marked as slow. A retry after an error is immediate and does not count as a
+ * hedge.
+ *
+ * <p>Thread safety: confined to one loop, whose readers share it.
  */
 public final class ReplicaSelector {
-    /** Bytes of consecutive entries that prefer the same replica. */
+    /** The size of a run of consecutive entries that prefer the same replica. */
     private static final long RUN_BYTES = 4 << 20;
 
     private static final long DELAY_MIN_NANOS = 2_000_000;
 
-    /** Of how many reads one may be hedged, in the long run. */
+    /** On average, one read in this many may be hedged. */
     static final int READS_PER_HEDGE = 20;
 
-    /** How many hedges may come together after a quiet time. */
+    /** The maximum burst of hedged reads after a quiet period. */
     public static final int BURST = 10;
 
     private final Quarantine slow;
@@ -39,8 +42,10 @@ public final class ReplicaSelector {
     private int credit = BURST * READS_PER_HEDGE;
 
     /**
-     * @param slow bookies that failed or were slow lately
-     * @param delayMaxNanos how long a read waits for one bookie at most, and as long as nothing is known
+     * Creates the selector.
+     *
+     * @param slow the bookies that recently failed or were slow
+     * @param delayMaxNanos the maximum hedge delay, which also applies until enough latencies are known
      */
     ReplicaSelector(Quarantine slow, long delayMaxNanos) {
         this.slow = slow;
@@ -48,10 +53,10 @@ public final class ReplicaSelector {
     }
 
     /**
-     * Begins a read of {@code entry}, which {@code fragment} holds, and perhaps of entries behind it.
+     * Starts a read that begins at {@code entry} in {@code fragment}.
      *
-     * @param weight bytes of an entry, about
-     * @param several whether it is a read of several entries
+     * @param entryBytes the estimated size of an entry
+     * @param multiEntry whether the request is for several entries
      */
     public Search search(
             LedgerId ledger, Replication replication, Fragment fragment, long entry, long weight, boolean several) {
@@ -73,15 +78,16 @@ public final class ReplicaSelector {
     }
 
     /**
-     * Which copy of an entry is asked for first. In each run of entries as few bookies as have them all are asked: one, or in a striped ledger every one that is
-     * the last of a write quorum's number of neighbours, which holds the entries of all of these. The next run is for others.
+     * Returns the index in the write set of the replica to try first. Each run of entries is read from as few bookies
+     * as possible: one if the ledger is not striped, and otherwise one for every {@code writeQuorum} adjacent slots,
+     * namely the last, whose bookie stores the entries that start in all of them. The next run uses other bookies.
      */
     private static int preferred(LedgerId ledger, Replication replication, long entry, long weight) {
         int ensemble = replication.ensemble();
         int copies = replication.writeQuorum();
         long perRun = Math.max(16, Long.highestOneBit(Math.max(1, RUN_BYTES / Math.max(1, weight))));
         long run = ledger.value() + entry / perRun;
-        // the run begins with slot run mod E
+        // The run starts at slot (run mod ensemble size).
         int behind = (int) Math.floorMod(entry - run, (long) ensemble);
         if (copies == ensemble) {
             return (int) Math.floorMod(run - entry, (long) ensemble);
@@ -89,23 +95,26 @@ public final class ReplicaSelector {
         return copies - 1 - behind % copies;
     }
 
-    /** How long a read waits for one bookie. */
+    /** Returns the hedge delay for one kind of read. */
     private long delayNanos(boolean several) {
         Latencies its = several ? many : single;
         return its.known() ? Math.min(delayMaxNanos, Math.max(DELAY_MIN_NANOS, 2 * its.of99())) : delayMaxNanos;
     }
 
-    /** The shortest time after which a read may be hedged now. */
+    /** Returns the shortest current hedge delay of any kind of read. */
     public long delayNanos() {
         return Math.min(delayNanos(false), delayNanos(true));
     }
 
-    /** One read among the copies of its first entry: who has been asked, who has said what, who is next (R61). */
+    /**
+     * The progress of one read through the replicas of its first entry: the bookies tried, their results, and the next
+     * to try (R61).
+     */
     public final class Search {
         private final BookieId[] order;
         private final boolean several;
 
-        /** How many of {@link #order} have been asked. */
+        /** The number of bookies in {@link #order} that have been tried. */
         private int asked;
 
         private int answered;
@@ -115,7 +124,7 @@ public final class ReplicaSelector {
         private long firstAskedNanos;
         private long lastAskedNanos;
 
-        /** Asked last, without an answer; null once it is known to be slow. */
+        /** The bookie that was tried last and has not responded. Null once it has been marked as slow. */
         private @Nullable BookieId awaited;
 
         private Search(BookieId[] order, boolean several) {
@@ -123,7 +132,10 @@ public final class ReplicaSelector {
             this.several = several;
         }
 
-        /** The next bookie to ask, which counts as asked at {@code nanos}; null if none is left. */
+        /**
+         * Returns the next bookie to try, or null if none is left, and records {@code nanos} as the time of its
+         * request.
+         */
         @Nullable
         public BookieId next(long nanos) {
             if (asked == order.length) {
@@ -135,27 +147,32 @@ public final class ReplicaSelector {
             return awaited;
         }
 
-        /** An answer came from {@code bookie}, whatever it says. Only the first one asked tells how long answers take: a later one is asked because that was slow. */
+        /**
+         * Records the latency of a response with any status. Only the first bookie is sampled, because later ones are
+         * tried only in unusual cases.
+         */
         public void timed(BookieId bookie, long nanos) {
             if (bookie.equals(order[0])) {
                 (several ? many : single).add(nanos - firstAskedNanos);
             }
         }
 
-        /** {@code bookie} is certain to have no copy. */
+        /** Records that {@code bookie} definitely lacks the entry. */
         public void absent(BookieId bookie) {
             answered(bookie);
             absent++;
         }
 
-        /** {@code bookie} has a copy that fails its digest: damage, not absence. */
+        /**
+         * Records that {@code bookie} returned a copy that fails digest verification. That does not count as absence.
+         */
         public void damaged(BookieId bookie) {
             answered(bookie);
             damaged = damaged.isEmpty() ? new ArrayList<>() : damaged;
             damaged.add(bookie);
         }
 
-        /** {@code bookie} gave no certain answer. */
+        /** Records that {@code bookie} failed or gave no definite response. */
         public void unknown(BookieId bookie) {
             answered(bookie);
             unknown++;
@@ -168,7 +185,10 @@ public final class ReplicaSelector {
             }
         }
 
-        /** Whether another bookie is to be asked now because the last one is slow; that counts as a hedge. */
+        /**
+         * Returns whether to send a speculative read now because the last bookie is slow, and if so charges it to the
+         * hedge budget.
+         */
         public boolean hedge(long nanos) {
             long waited = nanos - lastAskedNanos;
             boolean late = waited >= delayMaxNanos;
@@ -187,39 +207,42 @@ public final class ReplicaSelector {
             return true;
         }
 
-        /** How many bookies were asked. */
+        /** Returns the number of bookies that have been tried. */
         public int asked() {
             return asked;
         }
 
-        /** How long it has taken at {@code nanos}. */
+        /** Returns the time from the first request until {@code nanos}. */
         public long tookNanos(long nanos) {
             return nanos - firstAskedNanos;
         }
 
-        /** Whether nobody is left to ask or to answer. */
+        /** Returns whether every bookie has responded or failed. */
         public boolean exhausted() {
             return answered == order.length;
         }
 
-        /** With {@link #exhausted()}: whether every bookie was certain, so that the entry is nowhere (R62). */
+        /**
+         * Returns whether every result so far was definite. Together with {@link #exhausted()}, this means that no
+         * bookie has a valid copy (R62).
+         */
         public boolean certain() {
             return unknown == 0;
         }
 
         @Override
         public String toString() {
-            return "%d without it, %d with a damaged copy%s, %d without a certain answer"
+            return "%d without it, %d with a damaged copy%s, %d without a definite response"
                     .formatted(absent, damaged.size(), damaged.isEmpty() ? "" : " " + damaged, unknown);
         }
     }
 
-    /** How often answers took how long, in steps of a quarter of a power of two; older ones weigh less. */
+    /** A latency histogram with four buckets per power of two, in which older samples decay. */
     private static final class Latencies {
-        /** Before so many are known nothing is known. */
+        /** The number of samples that is required for an estimate. */
         private static final int SAMPLES_MIN = 64;
 
-        /** From here on all weigh half. */
+        /** When the histogram reaches this many samples, all counts are halved. */
         private static final int SAMPLES_KEPT = 4096;
 
         private final int[] counts = new int[4 * 64];
@@ -241,7 +264,7 @@ public final class ReplicaSelector {
             }
         }
 
-        /** 99 of 100 answers took at most about this, nanoseconds. */
+        /** Returns the approximate 99th percentile in nanoseconds. */
         long of99() {
             int above = total / 100;
             int at = counts.length - 1;

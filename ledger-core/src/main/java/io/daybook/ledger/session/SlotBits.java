@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** A number, or an array of numbers, with one bit for each slot of an ensemble. */
+/** Marks a field that holds a bit mask, or an array of bit masks, with one bit for each slot of an ensemble. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.FIELD)
 public @interface SlotBits {}

@@ -1,9 +1,9 @@
 /**
- * What the writers, readers and recoveries of one client share: its loops, the groups of adds to each bookie, the choice of a replica to
- * ask, the members of a fragment, and the traces kept of decisions.
+ * Code that the writers, readers and recoveries of a client share: per-loop state, add batching, replica selection,
+ * ensembles and decision traces.
  *
- * <p>A handle belongs to one loop, and so do the connections it uses ({@code ClientLoop}). Calls from elsewhere are handed over. Rules in
- * parentheses, such as (R46), are those of docs/protocol.md.
+ * <p>Each writer, reader or recovery is confined to one event loop, together with the connections that it uses; see
+ * {@code ClientLoop}. Numbers such as (R46) refer to the rules in docs/protocol.md.
  */
 @NullMarked
 package io.daybook.ledger.session;
