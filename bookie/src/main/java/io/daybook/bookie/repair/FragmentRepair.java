@@ -281,9 +281,9 @@ final class FragmentRepair {
                 client,
                 context.pace());
         ClientLoop.Handle cancellation = new Cancellation(copy, lostBookies(job), bookies);
-        client.opened(cancellation);
+        client.register(cancellation);
         return copy.start().thenApply(result -> {
-            client.left(cancellation);
+            client.unregister(cancellation);
             context.onCopied().accept(result.entries(), result.bytes());
             return result;
         });

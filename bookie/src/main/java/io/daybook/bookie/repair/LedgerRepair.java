@@ -189,7 +189,7 @@ final class LedgerRepair {
             return RecoveryRun.start(ledger, current, current.value().password(), client)
                     .thenCompose(recovered -> {
                         fragments.onClosed(current.value().lastFragment());
-                        return executeNext(recovered.record());
+                        return executeNext(recovered.metadata());
                     });
         }
         if (step instanceof RepairPlan.WaitForWriter wait) {

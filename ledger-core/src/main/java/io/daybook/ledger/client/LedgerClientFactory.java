@@ -25,7 +25,7 @@ import io.daybook.ledger.placement.Candidates;
 import io.daybook.ledger.placement.PlacementPolicy;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.EntryLimit;
-import io.daybook.ledger.session.ReadMeters;
+import io.daybook.ledger.session.ReadMetrics;
 import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.ledger.transport.BookieResolver;
 import io.daybook.ledger.transport.ConnectionPool;
@@ -222,7 +222,7 @@ public final class LedgerClientFactory {
                 new CandidateCache(registry),
                 registry::members,
                 new FeatureCache(registry),
-                new ReadMeters(metrics),
+                new ReadMetrics(metrics),
                 recoveryLimits);
     }
 

@@ -74,7 +74,7 @@ final class LedgerDeletion {
                 loop,
                 (done, refused) -> {
                     if (done != null) {
-                        remove(done.record());
+                        remove(done.metadata());
                     } else if (refused instanceof LedgerException.NoSuchLedger) {
                         result.complete(null);
                     } else if (force && refused instanceof LedgerException.RecoveryUndecided) {
@@ -105,7 +105,7 @@ final class LedgerDeletion {
                 fail(MetadataFailures.of(ledger, failure));
             } else if (!(outcome instanceof CasOutcome.Conflict)) {
                 LOG.info("ledger={} deleted", ledger);
-                clientLoop.traces().forget(ledger);
+                clientLoop.traces().remove(ledger);
                 removeHints();
             } else if (attempts < ATTEMPTS_MAX) {
                 start();

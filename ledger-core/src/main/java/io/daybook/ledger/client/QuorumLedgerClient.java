@@ -177,7 +177,7 @@ final class QuorumLedgerClient implements LedgerClient {
                                     if (done != null) {
                                         deliver(
                                                 QuorumReader.open(
-                                                        ledger, done.record(), password, done.decisions(), clientLoop),
+                                                        ledger, done.metadata(), password, done.decisions(), clientLoop),
                                                 result);
                                     } else {
                                         result.completeExceptionally(failure);
@@ -225,7 +225,7 @@ final class QuorumLedgerClient implements LedgerClient {
     public CompletableFuture<List<String>> decisions(LedgerId ledger) {
         return runOn(loops.of(ledger.value()), (clientLoop, result) -> {
             forward(
-                    clientLoop.traces().of(ledger),
+                    clientLoop.traces().load(ledger),
                     "the decision trace of ledger %s could not be read".formatted(ledger),
                     result);
         });
@@ -286,7 +286,7 @@ final class QuorumLedgerClient implements LedgerClient {
         List<CompletableFuture<Void>> all = new ArrayList<>();
         clientLoops.forEach((loop, clientLoop) -> unlessLoopEnded(() -> {
             CompletableFuture<Void> ended = new CompletableFuture<>();
-            loop.run(() -> clientLoop.end().whenComplete((done, loopEnded) -> ended.complete(null)));
+            loop.run(() -> clientLoop.closeHandles().whenComplete((done, loopEnded) -> ended.complete(null)));
             all.add(ended);
         }));
         loops.of(0).await(CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)), timeout);

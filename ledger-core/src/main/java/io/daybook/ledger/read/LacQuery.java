@@ -15,7 +15,7 @@ import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.session.ClientLoop;
-import io.daybook.ledger.session.ReadMeters;
+import io.daybook.ledger.session.ReadMetrics;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,28 +32,28 @@ final class LacQuery {
     private static final Logger LOG = LoggerFactory.getLogger(LacQuery.class);
 
     /** Passed instead of a known LAC to wait for responses that intersect every ack quorum. */
-    static final long ALL = Long.MAX_VALUE;
+    static final long FULL_COVERAGE = Long.MAX_VALUE;
 
     private final LedgerId ledger;
     private final Replication replication;
     private final long known;
     private final EntryDigest digest;
-    private final ReadMeters meters;
+    private final ReadMetrics metrics;
     private final Promise<Long> result;
 
     /** A bit mask of the slots that gave a valid response. */
     private long covered;
 
-    private int answers;
-    private long best = -1;
+    private int responses;
+    private long highestLac = -1;
 
-    private LacQuery(LedgerId ledger, Replication replication, long known, EntryDigest digest, ClientLoop home) {
+    private LacQuery(LedgerId ledger, Replication replication, long known, EntryDigest digest, ClientLoop clientLoop) {
         this.ledger = ledger;
         this.replication = replication;
         this.known = known;
         this.digest = digest;
-        this.meters = home.meters();
-        this.result = home.loop().promise();
+        this.metrics = clientLoop.readMetrics();
+        this.result = clientLoop.loop().promise();
     }
 
     /**
@@ -63,46 +63,46 @@ final class LacQuery {
      * @param known {@link #FULL_COVERAGE}, or a known LAC. With a known LAC, the first higher response completes the
      *     query; if there is none, one valid response is enough once all bookies have responded or failed.
      */
-    static Promise<Long> ask(
-            LedgerId ledger, LedgerMetadata record, long known, EntryDigest digest, ClientLoop home, Loop loop) {
-        LacQuery query = new LacQuery(ledger, record.replication(), known, digest, home);
+    static Promise<Long> start(
+            LedgerId ledger, LedgerMetadata metadata, long known, EntryDigest digest, ClientLoop clientLoop, Loop loop) {
+        LacQuery query = new LacQuery(ledger, metadata.replication(), known, digest, clientLoop);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value());
-        List<BookieId> bookies = record.lastFragment().bookies();
+        List<BookieId> bookies = metadata.lastFragment().bookies();
         for (int i = 0; i < bookies.size(); i++) {
             int slot = i;
             Futures.whenDone(
-                    home.bookies()
+                    clientLoop.bookies()
                             .call(
                                     bookies.get(slot),
                                     request,
                                     Response.ReadLac.class,
-                                    home.config().readTimeout()),
+                                    clientLoop.config().readTimeout()),
                     loop,
-                    (answer, failure) -> query.onAnswer(slot, bookies.get(slot), answer, failure));
+                    (response, failure) -> query.onResponse(slot, bookies.get(slot), response, failure));
         }
         return query.result;
     }
 
-    private void onAnswer(int slot, BookieId bookie, Response.@Nullable ReadLac answer, @Nullable Throwable failure) {
-        answers++;
-        if (answer == null) {
+    private void onResponse(int slot, BookieId bookie, Response.@Nullable ReadLac response, @Nullable Throwable failure) {
+        responses++;
+        if (response == null) {
             LOG.debug(
                     "ledger={} bookie={} did not return its LAC: {}",
                     ledger,
                     bookie,
                     String.valueOf(failure));
-        } else if (answer.status() == Status.OK || answer.status().certainNegative()) {
-            if (learn(bookie, answer)) {
+        } else if (response.status() == Status.OK || response.status().certainNegative()) {
+            if (verifyAndMerge(bookie, response)) {
                 covered |= 1L << slot;
             }
         } else {
-            answer.release();
+            response.release();
         }
-        boolean last = answers == replication.ensemble();
-        boolean enough = known == ALL ? replication.covers(covered) : best > known || last && covered != 0;
+        boolean last = responses == replication.ensemble();
+        boolean enough = known == FULL_COVERAGE ? replication.covers(covered) : highestLac > known || last && covered != 0;
         if (enough) {
             // Later responses complete the promise again, which has no effect.
-            result.complete(best);
+            result.complete(highestLac);
         } else if (last) {
             result.completeExceptionally(new LedgerException.ReadFailed(
                     "the last confirmed entry of ledger %s is unknown: too few of its bookies responded; try again"
@@ -115,25 +115,25 @@ final class LacQuery {
      * Verifies the explicit LAC and the last entry of a response, and uses the valid ones. Returns false if either is
      * corrupt.
      */
-    private boolean learn(BookieId bookie, Response.ReadLac answer) {
+    private boolean verifyAndMerge(BookieId bookie, Response.ReadLac response) {
         boolean valid = true;
-        ByteBuf packet = answer.lacBody();
-        ByteBuf entry = answer.lastEntryBody();
+        ByteBuf packet = response.lacBody();
+        ByteBuf entry = response.lastEntryBody();
         if (packet != null) {
             try {
-                best = Math.max(best, digest.unpackLac(ledger.value(), packet));
+                highestLac = Math.max(highestLac, digest.unpackLac(ledger.value(), packet));
             } catch (DigestMismatchException damaged) {
                 LOG.warn("ledger={} bookie={} {}", ledger, bookie, damaged.getMessage());
-                meters.onDamaged();
+                metrics.onDamaged();
                 valid = false;
             }
         }
         if (entry != null) {
             try (var newest = digest.unpack(ledger.value(), -1, entry)) {
-                best = Math.max(best, newest.lastAddConfirmed());
+                highestLac = Math.max(highestLac, newest.lastAddConfirmed());
             } catch (DigestMismatchException damaged) {
                 LOG.warn("ledger={} bookie={} {}", ledger, bookie, damaged.getMessage());
-                meters.onDamaged();
+                metrics.onDamaged();
                 valid = false;
             }
         }

@@ -39,7 +39,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     private final LedgerId ledger;
     private final String decisions;
-    private final ClientLoop home;
+    private final ClientLoop clientLoop;
     private final Loop loop;
     private final EntryDigest digest;
     private final TailWatch tail;
@@ -49,24 +49,24 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     private boolean handleClosed;
 
     private QuorumReader(
-            LedgerId ledger, Versioned<LedgerMetadata> record, Password password, String decisions, ClientLoop home) {
+            LedgerId ledger, Versioned<LedgerMetadata> initial, Password password, String decisions, ClientLoop clientLoop) {
         this.ledger = ledger;
         this.decisions = decisions;
-        this.home = home;
-        IsolatedLoop isolated = new IsolatedLoop(home.loop());
+        this.clientLoop = clientLoop;
+        IsolatedLoop isolated = new IsolatedLoop(clientLoop.loop());
         this.loop = isolated;
-        this.digest = EntryDigest.of(record.value().digestType(), password);
-        this.tail = new TailWatch(ledger, record, digest, home, loop);
-        this.replicas = new ReplicaReader(ledger, digest, tail, home, loop);
+        this.digest = EntryDigest.of(initial.value().digestType(), password);
+        this.tail = new TailWatch(ledger, initial, digest, clientLoop, loop);
+        this.replicas = new ReplicaReader(ledger, digest, tail, clientLoop, loop);
         isolated.onFailure(this::onBroken);
     }
 
     /** Opens a reader with the given ledger metadata. Must be called on the loop of {@code clientLoop}. */
     public static QuorumReader open(
-            LedgerId ledger, Versioned<LedgerMetadata> record, Password password, String decisions, ClientLoop home) {
-        QuorumReader reader = new QuorumReader(ledger, record, password, decisions, home);
-        home.opened(reader);
-        reader.tail.follow();
+            LedgerId ledger, Versioned<LedgerMetadata> initial, Password password, String decisions, ClientLoop clientLoop) {
+        QuorumReader reader = new QuorumReader(ledger, initial, password, decisions, clientLoop);
+        clientLoop.register(reader);
+        reader.tail.start();
         return reader;
     }
 
@@ -82,7 +82,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     @Override
     public Loop loop() {
-        return home.loop();
+        return clientLoop.loop();
     }
 
     @Override
@@ -97,31 +97,31 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     @Override
     public CompletableFuture<Long> readLastAddConfirmed() {
-        return onLoop(result -> Futures.whenDone(tail.refreshed(), loop, (fresh, failure) -> {
+        return onLoop(result -> Futures.whenDone(tail.syncMetadataIfOpen(), loop, (fresh, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(failure);
             } else {
-                askForLastAddConfirmed(false, result);
+                queryLastAddConfirmed(false, result);
             }
         }));
     }
 
     @Override
     public CompletableFuture<Long> peekLastAddConfirmed() {
-        return onLoop(result -> askForLastAddConfirmed(true, result));
+        return onLoop(result -> queryLastAddConfirmed(true, result));
     }
 
-    private void askForLastAddConfirmed(boolean anyNews, Promise<Long> result) {
+    private void queryLastAddConfirmed(boolean firstHigherSuffices, Promise<Long> result) {
         if (closed()) {
             result.complete(lastAddConfirmed());
             return;
         }
-        long known = anyNews ? lastAddConfirmed() : LacQuery.ALL;
-        Futures.whenDone(LacQuery.ask(ledger, metadata(), known, digest, home, loop), loop, (found, refused) -> {
+        long known = firstHigherSuffices ? lastAddConfirmed() : LacQuery.FULL_COVERAGE;
+        Futures.whenDone(LacQuery.start(ledger, metadata(), known, digest, clientLoop, loop), loop, (found, queryFailure) -> {
             if (found == null) {
-                result.completeExceptionally(refused);
+                result.completeExceptionally(queryFailure);
             } else {
-                tail.learned(found);
+                tail.advanceLacAndNotify(found);
                 result.complete(lastAddConfirmed());
             }
         });
@@ -132,9 +132,9 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         checkRange(first, last);
         return onLoop(result -> {
             if (last > lastAddConfirmed()) {
-                result.completeExceptionally(beyond(last));
+                result.completeExceptionally(noSuchEntry(last));
             } else {
-                RangeReader.read(replicas, first, last, false, home.config(), result);
+                RangeReader.read(replicas, first, last, false, clientLoop.config(), result);
             }
         });
     }
@@ -145,11 +145,11 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         Check.argument(countMax >= 1, "countMax is %s but must be at least 1", countMax);
         return onLoop(result -> {
             if (first > lastAddConfirmed()) {
-                result.completeExceptionally(beyond(first));
+                result.completeExceptionally(noSuchEntry(first));
                 return;
             }
             long last = Math.min(lastAddConfirmed(), first + countMax - 1);
-            RangeReader.readBatch(replicas, first, last, Math.max(1, bytesMax), home.config(), result);
+            RangeReader.readBatch(replicas, first, last, Math.max(1, bytesMax), clientLoop.config(), result);
         });
     }
 
@@ -158,11 +158,11 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
         checkRange(first, last);
         return onLoop(result -> {
             if (closed() && first > lastAddConfirmed()) {
-                result.completeExceptionally(beyond(first));
+                result.completeExceptionally(noSuchEntry(first));
                 return;
             }
             long end = closed() ? Math.min(last, lastAddConfirmed()) : last;
-            RangeReader.read(replicas, first, end, true, home.config(), result);
+            RangeReader.read(replicas, first, end, true, clientLoop.config(), result);
         });
     }
 
@@ -187,7 +187,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     @Override
     public void close() {
         try {
-            loop.run(() -> shut("the reader of ledger %s was closed".formatted(ledger)));
+            loop.run(() -> closeWithReason("the reader of ledger %s was closed".formatted(ledger)));
         } catch (RejectedExecutionException loopEnded) {
             LOG.debug("ledger={} the loop {} stopped before its reader was closed", ledger, loop.name());
         }
@@ -195,7 +195,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     @Override
     public void onClientClosed() {
-        shut("the client was closed while ledger %s was being read".formatted(ledger));
+        closeWithReason("the client was closed while ledger %s was being read".formatted(ledger));
     }
 
     /** Closes this reader after an unexpected exception. Other ledgers on the loop are not affected. */
@@ -207,15 +207,15 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
                         .formatted(ledger, bug.getMessage()),
                 bug);
         List.copyOf(pending).forEach(result -> result.completeExceptionally(failure));
-        shut(String.valueOf(failure.getMessage()));
+        closeWithReason(String.valueOf(failure.getMessage()));
     }
 
-    private void shut(String why) {
+    private void closeWithReason(String why) {
         if (handleClosed) {
             return;
         }
         handleClosed = true;
-        home.left(this);
+        clientLoop.unregister(this);
         LedgerException failure = new LedgerException.HandleClosed(Outcome.NOT_APPLIED, why);
         tail.end(failure);
         replicas.close(failure);
@@ -249,7 +249,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
                 last - first < 1 << 24, "entries %s to %s are too many for one read; read them in smaller ranges", first, last);
     }
 
-    private LedgerException beyond(long entry) {
+    private LedgerException noSuchEntry(long entry) {
         return new LedgerException.NoSuchEntry(
                 closed()
                         ? "ledger %s ends at entry %s, there is no entry %s"

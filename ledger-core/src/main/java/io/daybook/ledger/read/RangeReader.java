@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * Confined to the reader's loop.
  */
 final class RangeReader {
-    private static final int ANSWER_BYTES_MAX = 2 << 20;
+    private static final int RESPONSE_BYTES_MAX = 2 << 20;
 
     private final ReplicaReader replicas;
     private final long first;
     private final long last;
     private final long bytesMax;
     private final ClientSettings config;
-    private final int answerBytesMax;
+    private final int responseBytesMax;
     private final Predicate<@Nullable LedgerException> endsRange;
     private final @Nullable LedgerEntry[] found;
     private final Promise<LedgerEntries> result;
@@ -34,7 +34,7 @@ final class RangeReader {
     private final ArrayList<Gap> gaps = new ArrayList<>();
 
     /** The lowest entry id that has not been requested yet. */
-    private long nextNew;
+    private long nextUnrequested;
 
     /**
      * The last entry to read. It is lowered when an entry after the first fails in a way that {@link #endsRange}
@@ -43,11 +43,11 @@ final class RangeReader {
     private long end;
 
     /** The number of entries that are requested and not yet received. */
-    private long asked;
+    private long entriesInFlight;
 
     private int arrived;
     private long arrivedBytes;
-    private boolean asking;
+    private boolean requesting;
 
     private RangeReader(
             ReplicaReader replicas,
@@ -62,11 +62,11 @@ final class RangeReader {
         this.last = last;
         this.bytesMax = bytesMax;
         this.config = config;
-        this.answerBytesMax = Math.min(ANSWER_BYTES_MAX, config.payloadBytesMax());
+        this.responseBytesMax = Math.min(RESPONSE_BYTES_MAX, config.payloadBytesMax());
         this.endsRange = endsRange;
         this.found = new LedgerEntry[Math.toIntExact(last - first + 1)];
         this.result = result;
-        this.nextNew = first;
+        this.nextUnrequested = first;
         this.end = last;
     }
 
@@ -135,21 +135,21 @@ final class RangeReader {
 
     /** Sends requests up to the read-ahead limit, and completes the read when all entries have arrived. */
     private void requestMore() {
-        if (asking) {
+        if (requesting) {
             return;
         }
-        asking = true;
+        requesting = true;
         while (!result.isDone()
-                && (asked == 0 || asked * weight() < config.readAhead().bytes())) {
+                && (entriesInFlight == 0 || entriesInFlight * estimatedEntryBytes() < config.readAhead().bytes())) {
             if (!gaps.isEmpty()) {
-                askAgain(gaps.remove(gaps.size() - 1));
-            } else if (nextNew <= end) {
-                askOn();
+                requestGap(gaps.remove(gaps.size() - 1));
+            } else if (nextUnrequested <= end) {
+                requestNext();
             } else {
                 break;
             }
         }
-        asking = false;
+        requesting = false;
         if (result.isDone()) {
             // The caller cancelled the read.
             release(first);
@@ -159,50 +159,50 @@ final class RangeReader {
     }
 
     /** Requests the next entries. A striped ledger needs one request per slot. */
-    private void askOn() {
-        long from = nextNew;
+    private void requestNext() {
+        long from = nextUnrequested;
         int stride = replicas.stride(from);
         if (stride == 0) {
-            nextNew = from + 1;
-            ask(from, 1, from);
+            nextUnrequested = from + 1;
+            request(from, 1, from);
             return;
         }
-        long span = stride * piece();
+        long span = stride * entriesPerRequest();
         // Include a small remainder instead of leaving it for another request.
         long to = end - from < span + span / 2 ? end : from + span - 1;
         to = Math.min(to, replicas.fragmentEnd(from));
-        nextNew = to + 1;
+        nextUnrequested = to + 1;
         for (int i = 0; i < stride && from + i <= to && !result.isDone(); i++) {
-            ask(from + i, stride, to);
+            request(from + i, stride, to);
         }
     }
 
     /** Requests a gap again. If the gap is too large for one response, requests its first part and queues the rest. */
-    private void askAgain(Gap gap) {
+    private void requestGap(Gap gap) {
         int stride = replicas.stride(gap.first) == 0 ? 0 : gap.stride;
-        long to = Math.min(gap.last, gap.first + stride * (piece() - 1));
+        long to = Math.min(gap.last, gap.first + stride * (entriesPerRequest() - 1));
         long rest = to - (to - gap.first) % gap.stride + gap.stride;
         if (rest <= gap.last) {
             gaps.add(new Gap(rest, gap.stride, gap.last));
         }
-        ask(gap.first, gap.stride, to);
+        request(gap.first, gap.stride, to);
     }
 
     /** Returns the number of entries to request at a time, which is about half of what a response can hold. */
-    private long piece() {
-        return Math.max(1, answerBytesMax / 2 / weight());
+    private long entriesPerRequest() {
+        return Math.max(1, responseBytesMax / 2 / estimatedEntryBytes());
     }
 
     /** Estimates the size of one entry in a response, in bytes. */
-    private long weight() {
+    private long estimatedEntryBytes() {
         return ReplicaReader.RECORD_OVERHEAD + (arrived == 0 ? replicas.payloadBytes() : arrivedBytes / arrived);
     }
 
-    private void ask(long from, int stride, long to) {
+    private void request(long from, int stride, long to) {
         long count = (to - from) / stride + 1;
-        asked += count;
-        replicas.read(from, stride, to, answerBytesMax, (entries, failure) -> {
-            asked -= count;
+        entriesInFlight += count;
+        replicas.read(from, stride, to, responseBytesMax, (entries, failure) -> {
+            entriesInFlight -= count;
             if (entries != null) {
                 entries.forEach(this::keep);
                 long next = from + (long) entries.size() * stride;

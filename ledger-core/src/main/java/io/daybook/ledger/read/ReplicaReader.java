@@ -51,15 +51,15 @@ final class ReplicaReader {
     private final Replication replication;
     private final EntryDigest digest;
     private final TailWatch tail;
-    private final ClientLoop home;
+    private final ClientLoop clientLoop;
     private final Loop loop;
     private final ReplicaSelector replicas;
-    private final Set<Read> open = new LinkedHashSet<>();
+    private final Set<Read> inFlight = new LinkedHashSet<>();
 
     /** Whether to use BookKeeper's batch read. Cleared if one gets no response before any has succeeded. */
-    private boolean stockBatches;
+    private boolean useBatchReads;
 
-    private boolean stockBatchAnswered;
+    private boolean batchReadSupported;
 
     private long payloadBytes = 1024;
 
@@ -68,16 +68,16 @@ final class ReplicaReader {
 
     private long timerAtNanos;
 
-    ReplicaReader(LedgerId ledger, EntryDigest digest, TailWatch tail, ClientLoop home, Loop loop) {
+    ReplicaReader(LedgerId ledger, EntryDigest digest, TailWatch tail, ClientLoop clientLoop, Loop loop) {
         this.ledger = ledger;
         this.replication = tail.metadata().replication();
         this.digest = digest;
         this.tail = tail;
-        this.home = home;
+        this.clientLoop = clientLoop;
         this.loop = loop;
-        this.replicas = home.replicas();
-        this.stockBatches = replication.ensemble() == replication.writeQuorum()
-                && home.config().usesV2();
+        this.replicas = clientLoop.replicas();
+        this.useBatchReads = replication.ensemble() == replication.writeQuorum()
+                && clientLoop.config().usesV2();
     }
 
     /**
@@ -85,11 +85,11 @@ final class ReplicaReader {
      * size for a striped ledger. Returns 0 if each entry needs its own request.
      */
     int stride(long entry) {
-        if (stockBatches) {
+        if (useBatchReads) {
             return 1;
         }
         for (BookieId bookie : tail.metadata().fragmentOf(entry).bookies()) {
-            if (!home.readsStrided(bookie)) {
+            if (!clientLoop.readsStrided(bookie)) {
                 return 0;
             }
         }
@@ -134,22 +134,22 @@ final class ReplicaReader {
     /** Fails all reads in flight with {@code why}. */
     void close(LedgerException why) {
         cancelTimer();
-        for (Read read : new ArrayList<>(open)) {
+        for (Read read : new ArrayList<>(inFlight)) {
             read.fail(why);
         }
     }
 
     private void start(Read read) {
-        open.add(read);
-        read.askNext();
-        watchForLateReads();
+        inFlight.add(read);
+        read.tryNextBookie();
+        scheduleHedgeCheck();
     }
 
     // ---- speculative reads
 
     /** Schedules a check for slow reads, about twice per hedge delay. */
-    private void watchForLateReads() {
-        if (open.isEmpty()) {
+    private void scheduleHedgeCheck() {
+        if (inFlight.isEmpty()) {
             return;
         }
         long delay = replicas.delayNanos();
@@ -174,13 +174,13 @@ final class ReplicaReader {
     private void hedge() {
         timer = null;
         long now = loop.clock().nanos();
-        for (Read read : new ArrayList<>(open)) {
-            if (open.contains(read) && read.search.hedge(now)) {
-                home.meters().onHedged();
-                read.askNext();
+        for (Read read : new ArrayList<>(inFlight)) {
+            if (inFlight.contains(read) && read.search.hedge(now)) {
+                clientLoop.readMetrics().onHedged();
+                read.tryNextBookie();
             }
         }
-        watchForLateReads();
+        scheduleHedgeCheck();
     }
 
     /**
@@ -192,10 +192,10 @@ final class ReplicaReader {
         private final long last;
         private final long bytesMax;
         private final BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> result;
-        private final boolean lookedUp;
+        private final boolean metadataRefreshed;
         private final Fragment fragment;
         private final ReplicaSelector.Search search;
-        private long answeredNanos;
+        private long responseNanos;
 
         /**
          * Creates the read.
@@ -208,88 +208,88 @@ final class ReplicaReader {
                 long last,
                 long bytesMax,
                 BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> result,
-                boolean lookedUp) {
+                boolean metadataRefreshed) {
             this.first = first;
             this.stride = stride;
             this.last = last;
             this.bytesMax = bytesMax;
             this.result = result;
-            this.lookedUp = lookedUp;
+            this.metadataRefreshed = metadataRefreshed;
             this.fragment = tail.metadata().fragmentOf(first);
             this.search =
                     replicas.search(ledger, replication, fragment, first, payloadBytes + RECORD_OVERHEAD, last > first);
         }
 
-        void askNext() {
+        void tryNextBookie() {
             BookieId bookie = search.next(loop.clock().nanos());
             if (bookie == null) {
                 if (search.exhausted()) {
-                    onNowhere();
+                    onAllBookiesTried();
                 }
                 return;
             }
-            boolean several = last > first;
+            boolean multiEntry = last > first;
             int count = (int) Math.min(Integer.MAX_VALUE, (last - first) / stride + 1);
-            if (several && home.readsStrided(bookie)) {
-                ask(
+            if (multiEntry && clientLoop.readsStrided(bookie)) {
+                send(
                         bookie,
                         new Request.StridedRead(Tag.V2, ledger.value(), first, stride, count, bytesMax),
                         Response.StridedRead.class);
-            } else if (several && stride == 1 && stockBatches) {
-                ask(
+            } else if (multiEntry && stride == 1 && useBatchReads) {
+                send(
                         bookie,
                         new Request.BatchRead(Tag.V2, ledger.value(), first, 0, count, bytesMax, false, null),
                         Response.BatchRead.class);
             } else {
-                ask(bookie, Request.Read.plain(Tag.V2, ledger.value(), first), Response.Read.class);
+                send(bookie, Request.Read.plain(Tag.V2, ledger.value(), first), Response.Read.class);
             }
         }
 
-        private <R extends Response> void ask(BookieId bookie, Request request, Class<R> kind) {
+        private <R extends Response> void send(BookieId bookie, Request request, Class<R> kind) {
             Futures.whenDone(
-                    home.bookies().call(bookie, request, kind, home.config().readTimeout()),
+                    clientLoop.bookies().call(bookie, request, kind, clientLoop.config().readTimeout()),
                     loop,
-                    (answer, failure) -> {
-                        if (answer != null) {
-                            answeredNanos = loop.clock().nanos();
-                            search.timed(bookie, answeredNanos);
-                            stockBatchAnswered |= answer instanceof Response.BatchRead;
-                            onAnswer(bookie, answer);
-                        } else if (request instanceof Request.BatchRead && !stockBatchAnswered && open.remove(this)) {
+                    (response, failure) -> {
+                        if (response != null) {
+                            responseNanos = loop.clock().nanos();
+                            search.recordLatency(bookie, responseNanos);
+                            batchReadSupported |= response instanceof Response.BatchRead;
+                            onResponse(bookie, response);
+                        } else if (request instanceof Request.BatchRead && !batchReadSupported && inFlight.remove(this)) {
                             LOG.debug(
                                     "ledger={} bookie={} no response to a batch read, using single reads from now on: {}",
                                     ledger,
                                     bookie,
                                     String.valueOf(failure));
                             // A bookie that does not support batch reads closes the connection.
-                            stockBatches = false;
-                            start(new Read(first, 1, first, bytesMax, result, lookedUp));
+                            useBatchReads = false;
+                            start(new Read(first, 1, first, bytesMax, result, metadataRefreshed));
                         } else {
-                            onUnknown(bookie, String.valueOf(failure));
+                            onBookieFailed(bookie, String.valueOf(failure));
                         }
                     });
         }
 
-        private void onAnswer(BookieId bookie, Response answer) {
-            if (!open.contains(this)) {
+        private void onResponse(BookieId bookie, Response response) {
+            if (!inFlight.contains(this)) {
                 // Another bookie responded first.
-                answer.release();
+                response.release();
                 return;
             }
-            if (answer.status() != Status.OK) {
-                answer.release();
-                if (answer.status().certainNegative()) {
+            if (response.status() != Status.OK) {
+                response.release();
+                if (response.status().certainNegative()) {
                     search.absent(bookie);
-                    askNext();
+                    tryNextBookie();
                 } else {
-                    onUnknown(bookie, "responded with " + answer.status());
+                    onBookieFailed(bookie, "responded with " + response.status());
                 }
                 return;
             }
             ArrayList<LedgerEntry> entries = new ArrayList<>(1);
             String damage = null;
             try {
-                unpack(answer, entries);
+                unpack(response, entries);
             } catch (DigestMismatchException | MalformedFrameException damaged) {
                 damage = String.valueOf(damaged.getMessage());
                 LOG.warn(
@@ -298,16 +298,16 @@ final class ReplicaReader {
                         first + (long) entries.size() * stride,
                         bookie,
                         damage);
-                home.meters().onDamaged();
+                clientLoop.readMetrics().onDamaged();
             }
             if (!entries.isEmpty()) {
                 // The entries after a corrupt one are left to a later request.
                 deliver(entries);
             } else if (damage != null) {
                 search.damaged(bookie);
-                askNext();
+                tryNextBookie();
             } else {
-                onUnknown(bookie, "responded without an entry");
+                onBookieFailed(bookie, "responded without an entry");
             }
         }
 
@@ -315,8 +315,8 @@ final class ReplicaReader {
          * Verifies the requested entries of {@code response} and moves them into {@code entries}, stopping at the first
          * corrupt one. Releases the rest.
          */
-        private void unpack(Response answer, ArrayList<LedgerEntry> entries) {
-            if (answer instanceof Response.StridedRead many && many.records() != null) {
+        private void unpack(Response response, ArrayList<LedgerEntry> entries) {
+            if (response instanceof Response.StridedRead many && many.records() != null) {
                 entries.ensureCapacity(Math.min(many.count(), 1 << 16));
                 try {
                     Records walk = new Records(many.records());
@@ -327,7 +327,7 @@ final class ReplicaReader {
                     // The entries retain their own slices.
                     many.release();
                 }
-            } else if (answer instanceof Response.BatchRead many) {
+            } else if (response instanceof Response.BatchRead many) {
                 entries.ensureCapacity(many.entries().size());
                 int taken = 0;
                 try {
@@ -338,7 +338,7 @@ final class ReplicaReader {
                 } finally {
                     many.entries().subList(taken, many.entries().size()).forEach(ByteBuf::release);
                 }
-            } else if (answer instanceof Response.Read one && one.body() != null) {
+            } else if (response instanceof Response.Read one && one.body() != null) {
                 entries.add(digest.unpack(ledger.value(), first, one.body()));
             }
         }
@@ -353,49 +353,49 @@ final class ReplicaReader {
             // Update the moving average. A response with eight or more entries replaces it completely.
             int count = Math.min(8, entries.size());
             payloadBytes = (payloadBytes * (8 - count) + bytes / entries.size() * count) / 8;
-            tail.confirmed(confirmed);
-            open.remove(this);
-            home.meters().onRead(search.tookNanos(answeredNanos), search.asked());
+            tail.advanceLac(confirmed);
+            inFlight.remove(this);
+            clientLoop.readMetrics().onRead(search.elapsedNanos(responseNanos), search.tried());
             result.accept(entries, null);
         }
 
-        private void onUnknown(BookieId bookie, String why) {
+        private void onBookieFailed(BookieId bookie, String why) {
             // Mark the bookie as slow even if another has already responded, so that the next read avoids it.
-            home.slow().admit(bookie, why);
-            if (open.contains(this)) {
+            clientLoop.slowBookies().admit(bookie, why);
+            if (inFlight.contains(this)) {
                 LOG.debug("ledger={} entry={} bookie={} read failed: {}", ledger, first, bookie, why);
                 search.unknown(bookie);
-                askNext();
+                tryNextBookie();
             }
         }
 
         void fail(LedgerException why) {
-            if (open.remove(this)) {
-                home.meters().onUnread(why, search.asked());
+            if (inFlight.remove(this)) {
+                clientLoop.readMetrics().onReadFailed(why, search.tried());
                 result.accept(null, why);
             }
         }
 
         // ---- no bookie returned the entry
 
-        private void onNowhere() {
-            if (lookedUp) {
-                fail(missing());
+        private void onAllBookiesTried() {
+            if (metadataRefreshed) {
+                fail(notFoundFailure());
                 return;
             }
-            Futures.whenDone(tail.lookedUp(), loop, (fresh, failure) -> {
+            Futures.whenDone(tail.syncMetadata(), loop, (fresh, failure) -> {
                 if (failure != null && search.certain()) {
                     // The metadata may be stale, so the entry cannot be declared lost.
-                    fail(unsure(failure));
+                    fail(refreshFailure(failure));
                 } else if (tail.metadata().fragmentOf(first).equals(fragment)) {
-                    fail(missing());
-                } else if (open.remove(this)) {
+                    fail(notFoundFailure());
+                } else if (inFlight.remove(this)) {
                     start(new Read(first, stride, Math.min(last, fragmentEnd(first)), bytesMax, result, true));
                 }
             });
         }
 
-        private LedgerException unsure(Throwable failure) {
+        private LedgerException refreshFailure(Throwable failure) {
             return failure instanceof LedgerException.NoSuchLedger gone
                     ? gone
                     : new LedgerException.ReadFailed(
@@ -404,7 +404,7 @@ final class ReplicaReader {
                             failure);
         }
 
-        private LedgerException missing() {
+        private LedgerException notFoundFailure() {
             if (!search.certain()) {
                 return new LedgerException.ReadFailed(
                         "entry %s of ledger %s cannot be read now (bookies: %s); try again"
@@ -416,22 +416,22 @@ final class ReplicaReader {
                         "entry %s of ledger %s is not confirmed, and no bookie has it".formatted(first, ledger));
             }
             LOG.error("ledger={} entry={} is confirmed and lost: {}", ledger, first, search);
-            home.meters().onLost();
-            noteLoss();
+            clientLoop.readMetrics().onLost();
+            reportLoss();
             return new LedgerException.DataLost(
                     "entry %s of ledger %s is lost although it was confirmed (bookies: %s); try to restore the bookies' disks, then force a repair"
                             .formatted(first, ledger, search));
         }
 
         /** Stores repair hints for the lost entry, so that auto-recovery searches for it (R62). */
-        private void noteLoss() {
+        private void reportLoss() {
             List<RepairHint> hints = new ArrayList<>();
             for (int i = 0; i < replication.writeQuorum(); i++) {
                 int slot = replication.slot(first, i);
                 hints.add(new RepairHint(
                         fragment.firstEntry(), slot, fragment.bookies().get(slot), first, first));
             }
-            Futures.whenDone(home.metadata().hints().add(ledger, hints, loop), loop, (noted, failure) -> {
+            Futures.whenDone(clientLoop.metadata().hints().add(ledger, hints, loop), loop, (noted, failure) -> {
                 if (failure != null) {
                     LOG.warn("ledger={} entry={} could not store a repair hint for the lost entry: {}", ledger, first, failure.getMessage());
                 }

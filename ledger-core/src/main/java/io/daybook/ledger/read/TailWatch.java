@@ -53,27 +53,27 @@ final class TailWatch {
     private static final int WAITERS_MAX = 1024;
 
     /** How long a bookie holds a long poll before it responds without progress. */
-    private static final Duration PARK = Duration.ofSeconds(2);
+    private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Duration SECOND_AFTER = Duration.ofMillis(20);
-    private static final Duration SPACING = Duration.ofMillis(2);
-    private static final Duration SPACING_MAX = Duration.ofMillis(200);
+    private static final Duration SECOND_POLL_DELAY = Duration.ofMillis(20);
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(2);
+    private static final Duration MAX_BACKOFF = Duration.ofMillis(200);
 
     private final LedgerId ledger;
     private final Replication replication;
     private final EntryDigest digest;
-    private final ClientLoop home;
+    private final ClientLoop clientLoop;
     private final Loop loop;
 
     // These two fields are written only on the loop.
-    private volatile Versioned<LedgerMetadata> record;
+    private volatile Versioned<LedgerMetadata> versionedMetadata;
     private volatile long lastAddConfirmed;
 
     private MetaStore.@Nullable Watch watch;
-    private boolean lookingUp;
+    private boolean syncInFlight;
 
     /** The linearizable read that starts after the one in flight, or null if none is waiting. */
-    private @Nullable Promise<Void> nextLookUp;
+    private @Nullable Promise<Void> nextSync;
 
     private boolean refreshing;
     private boolean refreshAgain;
@@ -87,18 +87,18 @@ final class TailWatch {
     private int round;
 
     /** The number of polls of this round that are in flight. */
-    private int parked;
+    private int pollsInFlight;
 
     /** The index in the write set of the bookie to poll next. */
-    private int turn;
+    private int nextReplica;
 
     /** The first poll of this round. */
-    private @Nullable Asked first;
+    private @Nullable LongPoll first;
 
     /** The second poll of this round. */
-    private @Nullable Asked second;
+    private @Nullable LongPoll second;
 
-    private Duration spacing = SPACING;
+    private Duration backoff = INITIAL_BACKOFF;
 
     /** The pending timer: a backoff, the delay before the second poll, or the timeout of the remaining poll. */
     private Loop.@Nullable Timer timer;
@@ -107,16 +107,16 @@ final class TailWatch {
     private @Nullable LedgerException ended;
 
     /** Creates a watch that starts from the given metadata. */
-    TailWatch(LedgerId ledger, Versioned<LedgerMetadata> record, EntryDigest digest, ClientLoop home, Loop loop) {
-        LedgerMetadata metadata = record.value();
+    TailWatch(LedgerId ledger, Versioned<LedgerMetadata> versionedMetadata, EntryDigest digest, ClientLoop clientLoop, Loop loop) {
+        LedgerMetadata metadata = versionedMetadata.value();
         this.ledger = ledger;
         this.replication = metadata.replication();
         this.digest = digest;
-        this.home = home;
+        this.clientLoop = clientLoop;
         this.loop = loop;
-        this.record = record;
+        this.versionedMetadata = versionedMetadata;
         this.lastAddConfirmed = metadata.closed() ? metadata.lastEntry() : confirmedBefore(metadata);
-        this.turn = Math.floorMod((int) ledger.value(), replication.writeQuorum());
+        this.nextReplica = Math.floorMod((int) ledger.value(), replication.writeQuorum());
     }
 
     /**
@@ -131,7 +131,7 @@ final class TailWatch {
 
     /** Returns the latest known metadata. */
     LedgerMetadata metadata() {
-        return record.value();
+        return versionedMetadata.value();
     }
 
     /** Returns whether the ledger is known to be closed. */
@@ -145,22 +145,22 @@ final class TailWatch {
     }
 
     /** Raises the known LAC to {@code entry}, without notifying the waiters. */
-    void confirmed(long entry) {
+    void advanceLac(long entry) {
         if (!closed() && entry > lastAddConfirmed) {
             lastAddConfirmed = entry;
         }
     }
 
     /** Raises the known LAC to {@code entry} and notifies the waiters. */
-    void learned(long entry) {
-        confirmed(entry);
-        satisfy(null);
+    void advanceLacAndNotify(long entry) {
+        advanceLac(entry);
+        completeWaiters(null);
     }
 
     /** Starts watching the ledger's metadata, unless the ledger is closed. */
-    void follow() {
+    void start() {
         if (!closed() && ended == null) {
-            watch = home.metadata().watch(ledger, this::refresh, loop);
+            watch = clientLoop.metadata().watch(ledger, this::refresh, loop);
             // Pick up any change between the initial read and the start of the watch.
             refresh();
         }
@@ -176,13 +176,13 @@ final class TailWatch {
             return;
         }
         refreshing = true;
-        Futures.whenDone(home.metadata().read(ledger, loop), loop, (found, failure) -> {
+        Futures.whenDone(clientLoop.metadata().read(ledger, loop), loop, (found, failure) -> {
             refreshing = false;
             if (failure != null) {
                 // The watch will trigger another refresh.
                 LOG.debug("ledger={} its metadata cannot be read now: {}", ledger, failure.getMessage());
             } else {
-                adopt(found);
+                onMetadata(found);
             }
             if (refreshAgain) {
                 refreshAgain = false;
@@ -194,9 +194,9 @@ final class TailWatch {
     /**
      * Rereads the metadata linearizably, unless the ledger is known to be closed and its last entry is therefore final.
      */
-    Promise<Void> refreshed() {
+    Promise<Void> syncMetadataIfOpen() {
         if (!closed()) {
-            return lookedUp();
+            return syncMetadata();
         }
         Promise<Void> done = loop.promise();
         done.complete(null);
@@ -207,63 +207,63 @@ final class TailWatch {
      * Rereads the metadata linearizably, even if the ledger is closed, because repairs can still change its fragments.
      * Calls during a read share the next read.
      */
-    Promise<Void> lookedUp() {
-        Promise<Void> done = nextLookUp != null ? nextLookUp : loop.promise();
-        if (lookingUp) {
-            nextLookUp = done;
+    Promise<Void> syncMetadata() {
+        Promise<Void> done = nextSync != null ? nextSync : loop.promise();
+        if (syncInFlight) {
+            nextSync = done;
         } else {
-            lookUp(done);
+            startSync(done);
         }
         return done;
     }
 
-    private void lookUp(Promise<Void> done) {
-        lookingUp = true;
-        Futures.whenDone(home.metadata().readLinearizable(ledger, loop), loop, (found, failure) -> {
+    private void startSync(Promise<Void> done) {
+        syncInFlight = true;
+        Futures.whenDone(clientLoop.metadata().readLinearizable(ledger, loop), loop, (found, failure) -> {
             if (failure != null) {
                 done.completeExceptionally(MetadataFailures.of(ledger, failure));
             } else if (found == null) {
-                end(gone());
-                done.completeExceptionally(gone());
+                end(deletedFailure());
+                done.completeExceptionally(deletedFailure());
             } else {
-                adopt(found);
+                onMetadata(found);
                 done.complete(null);
             }
             // Callbacks of the completed read may have requested the next one too.
-            Promise<Void> next = nextLookUp;
-            nextLookUp = null;
-            lookingUp = false;
+            Promise<Void> next = nextSync;
+            nextSync = null;
+            syncInFlight = false;
             if (next != null) {
-                lookUp(next);
+                startSync(next);
             }
         });
     }
 
-    private void adopt(@Nullable Versioned<LedgerMetadata> found) {
+    private void onMetadata(@Nullable Versioned<LedgerMetadata> found) {
         if (ended != null) {
             return;
         }
         // After a restore from a backup, the id may belong to another ledger, and the close may have a lower version.
         if (found == null || found.value().creationToken() != metadata().creationToken()) {
-            end(gone());
+            end(deletedFailure());
             return;
         }
         boolean newlyClosed = found.value().closed() && !metadata().closed();
-        if (found.version() <= record.version() && !newlyClosed) {
+        if (found.version() <= versionedMetadata.version() && !newlyClosed) {
             return;
         }
         boolean moved = !found.value().lastFragment().equals(metadata().lastFragment());
-        record = found;
+        versionedMetadata = found;
         if (found.value().closed()) {
             // The last entry is final (R60).
             lastAddConfirmed = found.value().lastEntry();
             unwatch();
         } else {
-            confirmed(confirmedBefore(found.value()));
+            advanceLac(confirmedBefore(found.value()));
         }
-        satisfy(null);
+        completeWaiters(null);
         if (moved && !waiters.isEmpty()) {
-            spacing = SPACING;
+            backoff = INITIAL_BACKOFF;
             nextRound();
         }
     }
@@ -276,7 +276,7 @@ final class TailWatch {
         }
     }
 
-    private LedgerException gone() {
+    private LedgerException deletedFailure() {
         return new LedgerException.NoSuchLedger("ledger %s was deleted".formatted(ledger));
     }
 
@@ -289,7 +289,7 @@ final class TailWatch {
             return;
         }
         if (waiters.size() == WAITERS_MAX) {
-            waiters.removeIf(Waiter::givenUp);
+            waiters.removeIf(Waiter::cancelled);
         }
         if (waiters.size() == WAITERS_MAX) {
             promise.completeExceptionally(new LedgerException.ReadFailed(
@@ -304,11 +304,11 @@ final class TailWatch {
             waiters.remove(waiter);
             promise.complete(new Poll(lastAddConfirmed, closed(), null));
             if (waiters.isEmpty()) {
-                rest();
+                endRound();
             }
         });
-        if (parked == 0 && timer == null) {
-            park();
+        if (pollsInFlight == 0 && timer == null) {
+            sendPoll();
         }
     }
 
@@ -316,7 +316,7 @@ final class TailWatch {
     void end(LedgerException why) {
         ended = why;
         unwatch();
-        rest();
+        endRound();
         for (Waiter waiter : new ArrayList<>(waiters)) {
             waiters.remove(waiter);
             waiter.cancelDeadline();
@@ -324,58 +324,58 @@ final class TailWatch {
         }
     }
 
-    private void rest() {
+    private void endRound() {
         round++;
-        parked = 0;
+        pollsInFlight = 0;
         cancelTimer();
     }
 
     private void nextRound() {
-        rest();
-        park();
+        endRound();
+        sendPoll();
     }
 
-    private void park() {
+    private void sendPoll() {
         cancelTimer();
         if (ended != null || waiters.isEmpty()) {
             return;
         }
         long known = lastAddConfirmed;
         Fragment fragment = metadata().lastFragment();
-        int place = next(fragment, known + 1);
-        turn = (place + 1) % replication.writeQuorum();
-        BookieId bookie = bookie(fragment, known + 1, place);
-        Asked asked = new Asked(bookie);
-        if (parked == 0) {
-            first = asked;
+        int replica = next(fragment, known + 1);
+        nextReplica = (replica + 1) % replication.writeQuorum();
+        BookieId bookie = bookie(fragment, known + 1, replica);
+        LongPoll poll = new LongPoll(bookie);
+        if (pollsInFlight == 0) {
+            first = poll;
         } else {
-            second = asked;
+            second = poll;
         }
-        Request request = Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), known, PARK.toMillis());
-        int ofRound = round;
+        Request request = Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), known, LONG_POLL_TIMEOUT.toMillis());
+        int pollRound = round;
         long sent = loop.clock().nanos();
-        parked++;
+        pollsInFlight++;
         Futures.whenDone(
-                home.bookies()
+                clientLoop.bookies()
                         .call(
                                 bookie,
                                 request,
                                 Response.Read.class,
-                                PARK.plus(home.config().readTimeout())),
+                                LONG_POLL_TIMEOUT.plus(clientLoop.config().readTimeout())),
                 loop,
-                (answer, failure) -> {
-                    asked.answered = true;
-                    if (answer == null) {
+                (response, failure) -> {
+                    poll.finished = true;
+                    if (response == null) {
                         // Mark the bookie as slow even if this round is stale, so that the next round avoids it.
-                        home.slow().admit(bookie, String.valueOf(failure));
+                        clientLoop.slowBookies().admit(bookie, String.valueOf(failure));
                     }
-                    onAnswer(ofRound, sent, known, answer);
+                    onResponse(pollRound, sent, known, response);
                 });
-        if (parked == 1 && replication.writeQuorum() > 1) {
-            timer = loop.schedule(SECOND_AFTER.toNanos(), () -> {
+        if (pollsInFlight == 1 && replication.writeQuorum() > 1) {
+            timer = loop.schedule(SECOND_POLL_DELAY.toNanos(), () -> {
                 timer = null;
-                if (parked == 1) {
-                    park();
+                if (pollsInFlight == 1) {
+                    sendPoll();
                 }
             });
         }
@@ -389,65 +389,65 @@ final class TailWatch {
         int copies = replication.writeQuorum();
         int lastResort = -1;
         for (int i = 0; i < copies; i++) {
-            int place = (turn + i) % copies;
-            BookieId bookie = bookie(fragment, entry, place);
-            if (parked == 0 || first == null || !bookie.equals(first.bookie)) {
-                if (!home.slow().holds(bookie)) {
-                    return place;
+            int replica = (nextReplica + i) % copies;
+            BookieId bookie = bookie(fragment, entry, replica);
+            if (pollsInFlight == 0 || first == null || !bookie.equals(first.bookie)) {
+                if (!clientLoop.slowBookies().holds(bookie)) {
+                    return replica;
                 }
-                lastResort = lastResort < 0 ? place : lastResort;
+                lastResort = lastResort < 0 ? replica : lastResort;
             }
         }
         return lastResort;
     }
 
-    private BookieId bookie(Fragment fragment, long entry, int place) {
-        return fragment.bookies().get(replication.slot(entry, place));
+    private BookieId bookie(Fragment fragment, long entry, int replica) {
+        return fragment.bookies().get(replication.slot(entry, replica));
     }
 
-    private void onAnswer(int ofRound, long sent, long known, Response.@Nullable Read answer) {
-        boolean current = ofRound == round && ended == null;
+    private void onResponse(int pollRound, long sent, long known, Response.@Nullable Read response) {
+        boolean current = pollRound == round && ended == null;
         LedgerEntry entry = null;
-        if (answer != null) {
-            ByteBuf body = answer.body();
-            if (answer.status() == Status.OK && body != null) {
+        if (response != null) {
+            ByteBuf body = response.body();
+            if (response.status() == Status.OK && body != null) {
                 // This takes ownership of the body.
                 entry = verified(known + 1, body);
             } else {
-                answer.release();
+                response.release();
             }
-            if (answer.status() == Status.OK && answer.maxLac() != Response.Read.ABSENT) {
-                confirmed(answer.maxLac());
+            if (response.status() == Status.OK && response.maxLac() != Response.Read.ABSENT) {
+                advanceLac(response.maxLac());
             }
         }
         boolean moved = lastAddConfirmed > known || closed();
         if (moved) {
-            spacing = SPACING;
+            backoff = INITIAL_BACKOFF;
         }
         if (current) {
-            parked--;
-            if (moved && parked > 0) {
+            pollsInFlight--;
+            if (moved && pollsInFlight > 0) {
                 suspectFirst();
             }
         }
-        satisfy(entry);
-        if (!current || waiters.isEmpty() || round != ofRound) {
+        completeWaiters(entry);
+        if (!current || waiters.isEmpty() || round != pollRound) {
             // The poll is stale, no caller is waiting, or a waiter's callback has started a new round.
             return;
         }
         if (moved) {
             nextRound();
-        } else if (answer != null
-                && answer.status() == Status.OK
-                && loop.clock().nanos() - sent >= PARK.toNanos() / 2) {
-            spacing = SPACING;
-            if (parked == 0) {
-                park();
+        } else if (response != null
+                && response.status() == Status.OK
+                && loop.clock().nanos() - sent >= LONG_POLL_TIMEOUT.toNanos() / 2) {
+            backoff = INITIAL_BACKOFF;
+            if (pollsInFlight == 0) {
+                sendPoll();
             } else {
-                expectTheOther(Math.max(0, sent + PARK.toNanos() - loop.clock().nanos()));
+                awaitRemainingPoll(Math.max(0, sent + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
             }
         } else {
-            onEmpty(answer == null);
+            onEmpty(response == null);
         }
     }
 
@@ -458,11 +458,11 @@ final class TailWatch {
     private @Nullable LedgerEntry verified(long entry, ByteBuf body) {
         try {
             LedgerEntry found = digest.unpack(ledger.value(), entry, body);
-            confirmed(found.lastAddConfirmed());
+            advanceLac(found.lastAddConfirmed());
             return found;
         } catch (DigestMismatchException damaged) {
             LOG.warn("ledger={} entry={} {}", ledger, entry, damaged.getMessage());
-            home.meters().onDamaged();
+            clientLoop.readMetrics().onDamaged();
             return null;
         }
     }
@@ -472,11 +472,11 @@ final class TailWatch {
      * unless it responds shortly, so that later rounds poll it last.
      */
     private void suspectFirst() {
-        Asked suspect = first;
-        if (suspect != null && !suspect.answered) {
-            loop.schedule(SECOND_AFTER.toNanos(), () -> {
-                if (!suspect.answered) {
-                    home.slow().admit(suspect.bookie, "reports new entries later than other bookies");
+        LongPoll suspect = first;
+        if (suspect != null && !suspect.finished) {
+            loop.schedule(SECOND_POLL_DELAY.toNanos(), () -> {
+                if (!suspect.finished) {
+                    clientLoop.slowBookies().admit(suspect.bookie, "reports new entries later than other bookies");
                 }
             });
         }
@@ -486,13 +486,13 @@ final class TailWatch {
      * Called when one poll has timed out, {@code leftNanos} before its nominal deadline. The other poll started at
      * about the same time, so it is abandoned unless it returns soon after that deadline.
      */
-    private void expectTheOther(long leftNanos) {
+    private void awaitRemainingPoll(long leftNanos) {
         cancelTimer();
-        timer = loop.schedule(leftNanos + 2 * SECOND_AFTER.toNanos(), () -> {
+        timer = loop.schedule(leftNanos + 2 * SECOND_POLL_DELAY.toNanos(), () -> {
             timer = null;
-            Asked other = first != null && first.answered ? second : first;
+            LongPoll other = first != null && first.finished ? second : first;
             if (other != null) {
-                home.slow().admit(other.bookie, "does not respond to long polls");
+                clientLoop.slowBookies().admit(other.bookie, "does not respond to long polls");
             }
             nextRound();
         });
@@ -503,26 +503,26 @@ final class TailWatch {
      * request failed.
      */
     private void onEmpty(boolean failed) {
-        if (spacing.equals(SPACING)) {
+        if (backoff.equals(INITIAL_BACKOFF)) {
             // Refresh only for the first such response in a row. The watch reports later changes.
             refresh();
         }
-        if (parked > 0) {
+        if (pollsInFlight > 0) {
             return;
         }
         Fragment fragment = metadata().lastFragment();
         long entry = lastAddConfirmed + 1;
-        if (failed && !home.slow().holds(bookie(fragment, entry, next(fragment, entry)))) {
+        if (failed && !clientLoop.slowBookies().holds(bookie(fragment, entry, next(fragment, entry)))) {
             // Retry immediately. This terminates, because each bookie that fails is marked as slow.
-            park();
+            sendPoll();
         } else {
             cancelTimer();
-            timer = loop.schedule(spacing.toNanos(), () -> {
+            timer = loop.schedule(backoff.toNanos(), () -> {
                 timer = null;
-                park();
+                sendPoll();
             });
-            Duration doubled = spacing.multipliedBy(2);
-            spacing = doubled.compareTo(SPACING_MAX) < 0 ? doubled : SPACING_MAX;
+            Duration doubled = backoff.multipliedBy(2);
+            backoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
         }
     }
 
@@ -530,25 +530,25 @@ final class TailWatch {
      * Completes the waiters whose entries are confirmed. Passes {@code entry} to the first waiter that wants it, or
      * else releases it.
      */
-    private void satisfy(@Nullable LedgerEntry entry) {
-        LedgerEntry along = entry;
+    private void completeWaiters(@Nullable LedgerEntry entry) {
+        LedgerEntry unclaimed = entry;
         long known = lastAddConfirmed;
         for (Waiter waiter : new ArrayList<>(waiters)) {
             if (waiter.entry <= known || closed()) {
                 waiters.remove(waiter);
                 waiter.cancelDeadline();
-                LedgerEntry its = along != null && along.entryId() == waiter.entry ? along : null;
-                boolean taken = waiter.promise.complete(new Poll(known, closed(), its));
-                if (taken && its != null) {
-                    along = null;
+                LedgerEntry piggybacked = unclaimed != null && unclaimed.entryId() == waiter.entry ? unclaimed : null;
+                boolean taken = waiter.promise.complete(new Poll(known, closed(), piggybacked));
+                if (taken && piggybacked != null) {
+                    unclaimed = null;
                 }
             }
         }
-        if (along != null) {
-            along.close();
+        if (unclaimed != null) {
+            unclaimed.close();
         }
         if (waiters.isEmpty()) {
-            rest();
+            endRound();
         }
     }
 
@@ -560,12 +560,12 @@ final class TailWatch {
     }
 
     /** One long poll to a bookie. */
-    private static final class Asked {
+    private static final class LongPoll {
         final BookieId bookie;
         // Whether the poll has received a response or failed.
-        boolean answered;
+        boolean finished;
 
-        Asked(BookieId bookie) {
+        LongPoll(BookieId bookie) {
             this.bookie = bookie;
         }
     }
@@ -582,7 +582,7 @@ final class TailWatch {
         }
 
         /** Returns whether the application has cancelled the call, and if so cancels its timer. */
-        boolean givenUp() {
+        boolean cancelled() {
             if (promise.isDone()) {
                 cancelDeadline();
             }

@@ -19,13 +19,13 @@ final class FenceQuorum {
     // The id of the last entry that each slot returned, or -1.
     private final long[] copyIds;
     private final long[] copyLengths;
-    private long best = -1;
+    private long highestLac = -1;
     // The size of the largest returned entry, in bytes.
-    private int largest;
+    private int largestEntryBytes;
 
     @SlotBits
     // The slots that have responded or failed.
-    private long answered;
+    private long responded;
 
     @SlotBits
     private long fenced;
@@ -53,24 +53,24 @@ final class FenceQuorum {
      * @param copy the bookie's last entry, which is borrowed; null unless the evidence is POSITIVE
      */
     void count(int slot, Evidence evidence, @Nullable ByteBuf copy) {
-        answered |= 1L << slot;
+        responded |= 1L << slot;
         if (evidence == Evidence.POSITIVE || evidence == Evidence.NEGATIVE) {
             fenced |= 1L << slot;
         }
         if (copy != null) {
-            best = Math.max(best, EntryHeader.lastAddConfirmed(copy));
+            highestLac = Math.max(highestLac, EntryHeader.lastAddConfirmed(copy));
             copyIds[slot] = EntryHeader.entryId(copy);
             copyLengths[slot] = EntryHeader.length(copy);
-            largest = Math.max(largest, copy.readableBytes());
+            largestEntryBytes = Math.max(largestEntryBytes, copy.readableBytes());
         }
     }
 
-    boolean answered(int slot) {
-        return (answered & 1L << slot) != 0;
+    boolean responded(int slot) {
+        return (responded & 1L << slot) != 0;
     }
 
-    boolean allAnswered() {
-        return Long.bitCount(answered) == replication.ensemble();
+    boolean allResponded() {
+        return Long.bitCount(responded) == replication.ensemble();
     }
 
     /**
@@ -82,23 +82,23 @@ final class FenceQuorum {
     }
 
     /** Returns the highest LAC in any valid returned entry, or -1 if there is none. */
-    long best() {
-        return best;
+    long highestLac() {
+        return highestLac;
     }
 
     /** Returns the id of the last entry that {@code slot} returned, or -1 if there is none. */
-    long shown(int slot) {
+    long lastEntryOf(int slot) {
         return copyIds[slot];
     }
 
     /** Returns the highest entry id that any slot returned, or -1 if there is none. */
-    long lastShown() {
+    long highestEntry() {
         return Arrays.stream(copyIds).max().orElse(-1);
     }
 
     /** Returns the size of the largest returned entry in bytes, or 0 if there is none. */
-    int largest() {
-        return largest;
+    int largestEntryBytes() {
+        return largestEntryBytes;
     }
 
     /** Returns the ledger's cumulative length at {@code entry}, or -1 if no slot returned that entry. */
@@ -116,7 +116,7 @@ final class FenceQuorum {
     public String toString() {
         StringBuilder text = new StringBuilder();
         for (int slot = 0; slot < copyIds.length; slot++) {
-            String state = (fenced & 1L << slot) != 0 ? " fenced" : answered(slot) ? " unknown" : " silent";
+            String state = (fenced & 1L << slot) != 0 ? " fenced" : responded(slot) ? " unknown" : " silent";
             text.append(slot == 0 ? "" : ", ").append(slot).append(state);
         }
         return text.toString();

@@ -54,7 +54,7 @@ final class LedgerRecovery {
 
     private Phase phase = Phase.CLAIMING;
     // The metadata as it was last read or written.
-    private @Nullable LedgerMetadata record;
+    private @Nullable LedgerMetadata metadata;
     // The version of that metadata.
     private int version;
     // The metadata that is being written.
@@ -90,11 +90,11 @@ final class LedgerRecovery {
     // ---- claim
 
     /** Starts or restarts the recovery from the ledger's current metadata. */
-    void onRecord(LedgerMetadata found, int foundVersion) {
+    void onMetadata(LedgerMetadata found, int foundVersion) {
         if (phase == Phase.DONE) {
             return;
         }
-        record = found;
+        metadata = found;
         version = foundVersion;
         switch (found.state()) {
             case OPEN -> claim(found);
@@ -125,7 +125,7 @@ final class LedgerRecovery {
             return;
         }
         proposal = null;
-        record = committed;
+        metadata = committed;
         version = newVersion;
         if (phase == Phase.CLAIMING) {
             // Use the metadata that this write produced, not the version that was read before it.
@@ -143,9 +143,9 @@ final class LedgerRecovery {
         }
         proposal = null;
         if (phase == Phase.CLAIMING || found.closed()) {
-            onRecord(found, foundVersion);
+            onMetadata(found, foundVersion);
         } else {
-            onCloseLost(found, foundVersion);
+            onCloseConflict(found, foundVersion);
         }
     }
 
@@ -173,9 +173,9 @@ final class LedgerRecovery {
      *
      * @param copy the bookie's last entry if it has a valid one; this method takes ownership
      */
-    void onFenceReply(int ofAttempt, int slot, Status status, @Nullable ByteBuf copy) {
+    void onFenceReply(int replyAttempt, int slot, Status status, @Nullable ByteBuf copy) {
         try {
-            if (phase == Phase.DONE || ofAttempt != attempt || fences().answered(slot)) {
+            if (phase == Phase.DONE || replyAttempt != attempt || fences().responded(slot)) {
                 return;
             }
             Evidence evidence = copy != null ? Evidence.POSITIVE : Evidence.withoutCopy(status);
@@ -197,9 +197,9 @@ final class LedgerRecovery {
     }
 
     private void onFenced(boolean coveredBefore) {
-        if (!fences().allAnswered()) {
+        if (!fences().allResponded()) {
             if (fences().covers() && !coveredBefore) {
-                effects.pause(attempt, Pause.FENCE, 0, limits.fenceGrace().toNanos());
+                effects.startTimer(attempt, TimerKind.FENCE, 0, limits.fenceGrace().toNanos());
             }
         } else if (fences().covers()) {
             read();
@@ -212,8 +212,8 @@ final class LedgerRecovery {
     }
 
     /** Handles the expiry of a timer that was requested by {@link Effects#startTimer}. */
-    void onPauseOver(int ofAttempt, Pause kind, long number) {
-        if (phase == Phase.DONE || ofAttempt != attempt) {
+    void onTimer(int replyAttempt, TimerKind kind, long number) {
+        if (phase == Phase.DONE || replyAttempt != attempt) {
             return;
         }
         switch (kind) {
@@ -231,7 +231,7 @@ final class LedgerRecovery {
             }
             case BUSY -> {
                 if (writesBack()) {
-                    writeBack().onBusyPauseOver((int) number);
+                    writeBack().onBackoffOver((int) number);
                 }
             }
         }
@@ -242,9 +242,9 @@ final class LedgerRecovery {
     private void read() {
         phase = Phase.READING;
         Fragment snapshot = fences().snapshot();
-        Replication replication = record().replication();
+        Replication replication = metadata().replication();
         // All entries of earlier fragments are confirmed (I14).
-        start = Math.max(fences().best(), snapshot.firstEntry() - 1);
+        start = Math.max(fences().highestLac(), snapshot.firstEntry() - 1);
         absenceGraceFor = start;
         trace.note("slots %s, reading forward from entry %s", fences(), start + 1);
         writeBack = new WriteBack(attempt, ledger, snapshot, replication, start + 1, effects, trace);
@@ -257,8 +257,8 @@ final class LedgerRecovery {
      *
      * @param copy the entry if the bookie returned a valid one; this method takes ownership
      */
-    void onReadReply(int ofAttempt, int slot, long entry, Status status, @Nullable ByteBuf copy) {
-        if (phase != Phase.READING || ofAttempt != attempt) {
+    void onReadReply(int replyAttempt, int slot, long entry, Status status, @Nullable ByteBuf copy) {
+        if (phase != Phase.READING || replyAttempt != attempt) {
             if (copy != null) {
                 copy.release();
             }
@@ -278,8 +278,8 @@ final class LedgerRecovery {
      *
      * @param copies valid consecutive entries starting at {@code first}; this method takes ownership
      */
-    void onBulkReply(int ofAttempt, int slot, long first, int count, long tried, Status status, List<ByteBuf> copies) {
-        if (phase != Phase.READING || ofAttempt != attempt) {
+    void onBulkReply(int replyAttempt, int slot, long first, int count, long tried, Status status, List<ByteBuf> copies) {
+        if (phase != Phase.READING || replyAttempt != attempt) {
             copies.forEach(ByteBuf::release);
             return;
         }
@@ -307,8 +307,8 @@ final class LedgerRecovery {
             case ABSENT_SO_FAR -> {
                 if (absenceGraceFor != entry) {
                     absenceGraceFor = entry;
-                    effects.pause(
-                            attempt, Pause.ABSENCE, entry, limits.absenceGrace().toNanos());
+                    effects.startTimer(
+                            attempt, TimerKind.ABSENCE, entry, limits.absenceGrace().toNanos());
                 }
             }
             // More responses are needed.
@@ -320,8 +320,8 @@ final class LedgerRecovery {
     }
 
     private void failUndecided(long entry) {
-        noteFound();
-        String votes = scan().explained();
+        traceRecovered();
+        String votes = scan().describe();
         trace.note("entry %s undecided: %s", entry, votes);
         fail(new LedgerException.RecoveryUndecided(
                 "ledger %s cannot be recovered now: whether entry %s exists is unknown, %s; try again when more bookies are up"
@@ -329,7 +329,7 @@ final class LedgerRecovery {
                 null));
     }
 
-    private void noteFound() {
+    private void traceRecovered() {
         long found = scan().undecided() - 1;
         if (found > start) {
             trace.note(
@@ -343,17 +343,17 @@ final class LedgerRecovery {
      * @param requestError why no response arrived, or null if one did
      */
     void onWriteBackReply(
-            int ofAttempt,
+            int replyAttempt,
             BookieId bookie,
             int slot,
             int tenure,
             long entry,
             Status status,
-            @Nullable String unanswered) {
-        if (!writesBack() || ofAttempt != attempt) {
+            @Nullable String requestError) {
+        if (!writesBack() || replyAttempt != attempt) {
             return;
         }
-        LedgerException refusal = writeBack().onReply(bookie, slot, tenure, entry, status, unanswered);
+        LedgerException refusal = writeBack().onReply(bookie, slot, tenure, entry, status, requestError);
         if (refusal != null) {
             fail(refusal);
             return;
@@ -375,8 +375,8 @@ final class LedgerRecovery {
      * back or returned by the fence step; otherwise it is read.
      */
     private void end(long found) {
-        noteFound();
-        trace.note("entry %s is certainly absent (%s), the end is %s", found + 1, scan().explained(), found);
+        traceRecovered();
+        trace.note("entry %s is certainly absent (%s), the end is %s", found + 1, scan().describe(), found);
         scan().discard();
         scan = null;
         phase = Phase.FINISHING;
@@ -390,8 +390,8 @@ final class LedgerRecovery {
     }
 
     private void readLength() {
-        Replication replication = record().replication();
-        List<BookieId> bookies = record().fragmentOf(last).bookies();
+        Replication replication = metadata().replication();
+        List<BookieId> bookies = metadata().fragmentOf(last).bookies();
         lengthReads = replication.writeQuorum();
         for (int i = 0; i < replication.writeQuorum(); i++) {
             effects.lengthRead(attempt, bookies.get(replication.slot(last, i)), last);
@@ -401,8 +401,8 @@ final class LedgerRecovery {
     /**
      * Handles a response to {@link Effects#lengthRead}. {@code found} is the cumulative length in a valid copy, or -1.
      */
-    void onLengthReply(int ofAttempt, long found) {
-        if (phase != Phase.FINISHING || ofAttempt != attempt || length >= 0) {
+    void onLengthReply(int replyAttempt, long found) {
+        if (phase != Phase.FINISHING || replyAttempt != attempt || length >= 0) {
             return;
         }
         lengthReads--;
@@ -430,20 +430,20 @@ final class LedgerRecovery {
     }
 
     private void close() {
-        compareAndSet(record().withFragments(writeBack().merged(record().fragments()))
+        compareAndSet(metadata().withFragments(writeBack().merged(metadata().fragments()))
                 .withClosed(last, length, CloseReason.RECOVERED));
     }
 
-    private void onCloseLost(LedgerMetadata found, int foundVersion) {
+    private void onCloseConflict(LedgerMetadata found, int foundVersion) {
         boolean claimed = found.state() == LedgerState.IN_RECOVERY;
         if (claimed && found.lastFragment().equals(fences().snapshot())) {
             // A repair changed only an earlier fragment.
-            record = found;
+            metadata = found;
             version = foundVersion;
             close();
         } else if (claimed && attempt < ATTEMPTS_MAX) {
             trace.note("the last fragment became %s: starting over", found.lastFragment());
-            onRecord(found, foundVersion);
+            onMetadata(found, foundVersion);
         } else {
             fail(new LedgerException.RecoveryUndecided(
                     "recovery of ledger %s stopped: its state became %s with last fragment %s; try again"
@@ -485,23 +485,23 @@ final class LedgerRecovery {
         return phase;
     }
 
-    private LedgerMetadata record() {
-        return known(record);
+    private LedgerMetadata metadata() {
+        return required(metadata);
     }
 
     private FenceQuorum fences() {
-        return known(fences);
+        return required(fences);
     }
 
     private RecoveryScan scan() {
-        return known(scan);
+        return required(scan);
     }
 
     private WriteBack writeBack() {
-        return known(writeBack);
+        return required(writeBack);
     }
 
-    private <T> T known(@Nullable T part) {
+    private <T> T required(@Nullable T part) {
         if (part == null) {
             throw new BrokenInvariantException("ledger %s: phase %s was reached before its state was set up".formatted(ledger, phase));
         }
@@ -519,7 +519,7 @@ final class LedgerRecovery {
     }
 
     /** The purpose of a timer. */
-    enum Pause {
+    enum TimerKind {
         /** The grace period for slow bookies to respond to the fence. */
         FENCE,
         /** The grace period for slow bookies to return an entry that enough others lack. */
@@ -562,13 +562,13 @@ final class LedgerRecovery {
         Choice pick(Replication replication, List<BookieId> members, List<Integer> slots);
 
         /** Reports that {@code bookie} failed, so that other operations can avoid it. */
-        void suspected(BookieId bookie, String why);
+        void bookieFailed(BookieId bookie, String why);
 
         /** Schedules a call of {@link #onTimer} with the same arguments after {@code nanos}. */
-        void pause(int attempt, Pause kind, long number, long nanos);
+        void startTimer(int attempt, TimerKind kind, long number, long nanos);
 
         /** Reports that the ledger is closed with the given metadata. No effect follows. */
-        void recovered(LedgerMetadata record, int version);
+        void recovered(LedgerMetadata metadata, int version);
 
         /** Reports that the recovery failed. The ledger may or may not be closed. No effect follows. */
         void failed(LedgerException why);

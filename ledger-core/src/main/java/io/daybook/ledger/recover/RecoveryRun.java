@@ -45,7 +45,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryRun.class);
 
     private final LedgerId ledger;
-    private final ClientLoop home;
+    private final ClientLoop clientLoop;
     private final Loop loop;
     private final Bookies bookies;
     private final EntryDigest digest;
@@ -55,27 +55,27 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     private final DecisionTrace trace;
     private final LedgerRecovery recovery;
     // The forces sent to Apache BookKeeper bookies; see confirmAbsenceWithForce.
-    private final Map<Answerer, Promise<Response.Force>> forced = new LinkedHashMap<>();
-    private final Promise<Recovered> end;
+    private final Map<BookieSession, Promise<Response.Force>> forced = new LinkedHashMap<>();
+    private final Promise<Recovered> result;
     private final long startedNanos;
     // Whether to use batch reads. Cleared if one gets no response before any has succeeded.
-    private boolean batches;
-    private boolean batchAnswered;
+    private boolean useBatchReads;
+    private boolean batchReadSupported;
 
-    private RecoveryRun(LedgerId ledger, LedgerMetadata record, Password password, ClientLoop home) {
+    private RecoveryRun(LedgerId ledger, LedgerMetadata metadata, Password password, ClientLoop clientLoop) {
         this.ledger = ledger;
-        this.home = home;
-        this.loop = home.loop();
-        this.bookies = home.bookies();
-        this.digest = EntryDigest.of(record.digestType(), password);
+        this.clientLoop = clientLoop;
+        this.loop = clientLoop.loop();
+        this.bookies = clientLoop.bookies();
+        this.digest = EntryDigest.of(metadata.digestType(), password);
         this.masterKey = LedgerKeys.masterKey(password);
-        this.readTimeout = home.config().readTimeout();
-        this.addTimeout = home.config().addTimeout();
+        this.readTimeout = clientLoop.config().readTimeout();
+        this.addTimeout = clientLoop.config().addTimeout();
         this.trace = new DecisionTrace(ledger);
-        this.recovery = new LedgerRecovery(ledger, home.recoveryLimits(), this, trace);
-        this.end = loop.promise();
+        this.recovery = new LedgerRecovery(ledger, clientLoop.recoveryLimits(), this, trace);
+        this.result = loop.promise();
         this.startedNanos = loop.clock().nanos();
-        this.batches = home.config().usesV2();
+        this.useBatchReads = clientLoop.config().usesV2();
     }
 
     /**
@@ -83,11 +83,11 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
      * be called on the loop of {@code clientLoop}.
      */
     public static Promise<Recovered> start(
-            LedgerId ledger, Versioned<LedgerMetadata> found, Password password, ClientLoop home) {
-        RecoveryRun run = new RecoveryRun(ledger, found.value(), password, home);
-        home.opened(run);
-        run.event(() -> run.recovery.onRecord(found.value(), found.version()));
-        return run.end;
+            LedgerId ledger, Versioned<LedgerMetadata> found, Password password, ClientLoop clientLoop) {
+        RecoveryRun run = new RecoveryRun(ledger, found.value(), password, clientLoop);
+        clientLoop.register(run);
+        run.event(() -> run.recovery.onMetadata(found.value(), found.version()));
+        return run.result;
     }
 
     @Override
@@ -116,7 +116,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     @Override
     public void compareAndSet(LedgerMetadata next, int version) {
         Futures.whenDone(
-                home.metadata().compareAndSet(ledger, next, version, loop),
+                clientLoop.metadata().compareAndSet(ledger, next, version, loop),
                 loop,
                 (outcome, failure) -> event(() -> {
                     if (outcome instanceof CasOutcome.Applied applied) {
@@ -135,9 +135,9 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     @Override
     public void fence(int attempt, BookieId bookie, int slot) {
         Request request = Request.Read.fencing(Tag.V2, ledger.value(), -1, masterKey);
-        Futures.whenDone(bookies.call(bookie, request, Response.Read.class, readTimeout), loop, (answer, failure) -> {
-            ByteBuf copy = valid(bookie, -1, answer);
-            Status status = answer == null ? Status.IO_ERROR : answer.status();
+        Futures.whenDone(bookies.call(bookie, request, Response.Read.class, readTimeout), loop, (response, failure) -> {
+            ByteBuf copy = verified(bookie, -1, response);
+            Status status = response == null ? Status.IO_ERROR : response.status();
             event(() -> recovery.onFenceReply(attempt, slot, status, copy));
         });
     }
@@ -145,17 +145,17 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     @Override
     public void fencingRead(int attempt, BookieId bookie, int slot, long entry) {
         Request.Read request = Request.Read.fencing(Tag.V2_HIGH, ledger.value(), entry, masterKey);
-        if (home.fencesDurably(bookie)) {
+        if (clientLoop.fencesDurably(bookie)) {
             Futures.whenDone(
                     bookies.call(bookie, request, Response.Read.class, readTimeout),
                     loop,
-                    (answer, failure) -> onRead(attempt, bookie, slot, entry, answer));
+                    (response, failure) -> onRead(attempt, bookie, slot, entry, response));
         } else {
             Futures.whenDone(
                     bookies.callTraced(bookie, request, Response.Read.class, readTimeout), loop, (traced, failure) -> {
                         if (traced != null
                                 && Evidence.withoutCopy(traced.answer().status()) == Evidence.NEGATIVE) {
-                            afterForce(attempt, bookie, slot, entry, traced);
+                            confirmAbsenceWithForce(attempt, bookie, slot, entry, traced);
                         } else {
                             onRead(attempt, bookie, slot, entry, traced == null ? null : traced.answer());
                         }
@@ -163,30 +163,30 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         }
     }
 
-    private void onRead(int attempt, BookieId bookie, int slot, long entry, Response.@Nullable Read answer) {
-        ByteBuf copy = valid(bookie, entry, answer);
-        Status status = answer == null ? Status.IO_ERROR : answer.status();
+    private void onRead(int attempt, BookieId bookie, int slot, long entry, Response.@Nullable Read response) {
+        ByteBuf copy = verified(bookie, entry, response);
+        Status status = response == null ? Status.IO_ERROR : response.status();
         event(() -> recovery.onReadReply(attempt, slot, entry, status, copy));
     }
 
     @Override
     public boolean bulkRead(int attempt, BookieId bookie, int slot, long first, int count, int bytesMax, long tried) {
-        if (!batches) {
+        if (!useBatchReads) {
             return false;
         }
         // Apache BookKeeper bookies do not support fencing in a batch read.
-        boolean fencing = home.fencesDurably(bookie);
+        boolean fencing = clientLoop.fencesDurably(bookie);
         Request request = new Request.BatchRead(
                 Tag.V2_HIGH, ledger.value(), first, 0, count, bytesMax, fencing, fencing ? masterKey : null);
         Futures.whenDone(
-                bookies.call(bookie, request, Response.BatchRead.class, readTimeout), loop, (answer, failure) -> {
-                    List<ByteBuf> copies = answer == null ? List.of() : valid(bookie, first, count, answer);
-                    Status status = answer == null ? Status.IO_ERROR : answer.status();
-                    if (answer == null && !batchAnswered) {
+                bookies.call(bookie, request, Response.BatchRead.class, readTimeout), loop, (response, failure) -> {
+                    List<ByteBuf> copies = response == null ? List.of() : verified(bookie, first, count, response);
+                    Status status = response == null ? Status.IO_ERROR : response.status();
+                    if (response == null && !batchReadSupported) {
                         // A bookie that does not support batch reads closes the connection.
-                        batches = false;
+                        useBatchReads = false;
                     }
-                    batchAnswered |= answer != null;
+                    batchReadSupported |= response != null;
                     event(() -> recovery.onBulkReply(attempt, slot, first, count, tried, status, copies));
                 });
         return true;
@@ -198,13 +198,13 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
      * would prove nothing, so the force uses the connection that carried the response. If that connection is gone or
      * the force fails, the response counts as unknown (R47).
      */
-    private void afterForce(int attempt, BookieId bookie, int slot, long entry, Bookies.Traced<Response.Read> no) {
+    private void confirmAbsenceWithForce(int attempt, BookieId bookie, int slot, long entry, Bookies.Traced<Response.Read> absence) {
         Promise<Response.Force> synced = forced.computeIfAbsent(
-                new Answerer(bookie, no.connection()),
-                its -> bookies.force(bookie, ledger.value(), its.connection(), readTimeout));
-        Futures.whenDone(synced, loop, (answer, failure) -> {
-            if (answer != null && answer.status() == Status.OK) {
-                onRead(attempt, bookie, slot, entry, no.answer());
+                new BookieSession(bookie, absence.connection()),
+                session -> bookies.force(bookie, ledger.value(), session.connection(), readTimeout));
+        Futures.whenDone(synced, loop, (response, failure) -> {
+            if (response != null && response.status() == Status.OK) {
+                onRead(attempt, bookie, slot, entry, absence.answer());
                 return;
             }
             LOG.debug(
@@ -212,9 +212,9 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
                     ledger,
                     entry,
                     bookie,
-                    answer == null ? String.valueOf(failure) : answer.status());
-            forced.remove(new Answerer(bookie, no.connection()), synced);
-            no.answer().release();
+                    response == null ? String.valueOf(failure) : response.status());
+            forced.remove(new BookieSession(bookie, absence.connection()), synced);
+            absence.answer().release();
             onRead(attempt, bookie, slot, entry, null);
         });
     }
@@ -222,8 +222,8 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     @Override
     public void lengthRead(int attempt, BookieId bookie, long entry) {
         Request request = Request.Read.plain(Tag.V2_HIGH, ledger.value(), entry);
-        Futures.whenDone(bookies.call(bookie, request, Response.Read.class, readTimeout), loop, (answer, failure) -> {
-            ByteBuf copy = valid(bookie, entry, answer);
+        Futures.whenDone(bookies.call(bookie, request, Response.Read.class, readTimeout), loop, (response, failure) -> {
+            ByteBuf copy = verified(bookie, entry, response);
             long length = -1;
             if (copy != null) {
                 length = EntryHeader.length(copy);
@@ -241,50 +241,50 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         Futures.whenDone(
                 bookies.call(bookie, add, Response.Add.class, addTimeout),
                 loop,
-                (answer, failure) -> event(() -> recovery.onWriteBackReply(
+                (response, failure) -> event(() -> recovery.onWriteBackReply(
                         attempt,
                         bookie,
                         slot,
                         tenure,
                         entry,
-                        answer == null ? Status.UNKNOWN_STATE : answer.status(),
+                        response == null ? Status.UNKNOWN_STATE : response.status(),
                         failure == null ? null : String.valueOf(failure.getMessage()))));
     }
 
     @Override
     public Choice pick(Replication replication, List<BookieId> members, List<Integer> slots) {
-        return home.replacements(replication, members, slots);
+        return clientLoop.replacements(replication, members, slots);
     }
 
     @Override
-    public void suspected(BookieId bookie, String why) {
+    public void bookieFailed(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed during recovery: {}", ledger, bookie, why);
-        home.quarantine().admit(bookie, why);
+        clientLoop.quarantine().admit(bookie, why);
     }
 
     @Override
-    public void pause(int attempt, LedgerRecovery.Pause kind, long number, long nanos) {
-        loop.schedule(nanos, () -> event(() -> recovery.onPauseOver(attempt, kind, number)));
+    public void startTimer(int attempt, LedgerRecovery.TimerKind kind, long number, long nanos) {
+        loop.schedule(nanos, () -> event(() -> recovery.onTimer(attempt, kind, number)));
     }
 
     @Override
-    public void recovered(LedgerMetadata record, int version) {
-        LOG.info("ledger={} entry={} is the last entry after recovery", ledger, record.lastEntry());
+    public void recovered(LedgerMetadata metadata, int version) {
+        LOG.info("ledger={} entry={} is the last entry after recovery", ledger, metadata.lastEntry());
         LOG.debug("{}", trace);
-        home.left(this);
-        home.metrics().recoveries.record(loop.clock().nanos() - startedNanos);
-        end.complete(new Recovered(new Versioned<>(record, version), trace.toString()));
-        home.traces().keep(trace, "recovery");
+        clientLoop.unregister(this);
+        clientLoop.metrics().recoveries.record(loop.clock().nanos() - startedNanos);
+        result.complete(new Recovered(new Versioned<>(metadata, version), trace.toString()));
+        clientLoop.traces().store(trace, "recovery");
     }
 
     @Override
     public void failed(LedgerException why) {
         LOG.info("{}", trace);
-        home.left(this);
-        home.metrics().unrecovered.count(why);
-        end.completeExceptionally(why);
+        clientLoop.unregister(this);
+        clientLoop.metrics().recoveryFailures.count(why);
+        result.completeExceptionally(why);
         if (!(why instanceof LedgerException.NoSuchLedger)) {
-            home.traces().keep(trace, "recovery");
+            clientLoop.traces().store(trace, "recovery");
         }
     }
 
@@ -292,22 +292,22 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
      * Returns the valid consecutive entries from {@code first}, which the caller must release. Releases the rest of the
      * response.
      */
-    private List<ByteBuf> valid(BookieId bookie, long first, int count, Response.BatchRead answer) {
-        if (answer.status() != Status.OK) {
-            answer.release();
+    private List<ByteBuf> verified(BookieId bookie, long first, int count, Response.BatchRead response) {
+        if (response.status() != Status.OK) {
+            response.release();
             return List.of();
         }
-        List<ByteBuf> copies = new ArrayList<>(answer.entries().size());
-        boolean whole = true;
-        for (ByteBuf body : answer.entries()) {
-            ByteBuf copy = whole && copies.size() < count ? valid(bookie, first + copies.size(), body) : null;
+        List<ByteBuf> copies = new ArrayList<>(response.entries().size());
+        boolean contiguous = true;
+        for (ByteBuf body : response.entries()) {
+            ByteBuf copy = contiguous && copies.size() < count ? verified(bookie, first + copies.size(), body) : null;
             if (copy != null) {
                 copies.add(copy);
             } else {
-                if (!whole || copies.size() >= count) {
+                if (!contiguous || copies.size() >= count) {
                     body.release();
                 }
-                whole = false;
+                contiguous = false;
             }
         }
         return copies;
@@ -317,34 +317,34 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
      * Returns the encoded entry if the response holds a valid one, which the caller must release. Otherwise releases
      * the response and returns null.
      */
-    private @Nullable ByteBuf valid(BookieId bookie, long entry, Response.@Nullable Read answer) {
-        if (answer == null) {
+    private @Nullable ByteBuf verified(BookieId bookie, long entry, Response.@Nullable Read response) {
+        if (response == null) {
             return null;
         }
-        ByteBuf body = answer.body();
-        if (body == null || answer.status() != Status.OK) {
-            answer.release();
+        ByteBuf body = response.body();
+        if (body == null || response.status() != Status.OK) {
+            response.release();
             return null;
         }
-        return valid(bookie, entry, body);
+        return verified(bookie, entry, body);
     }
 
     /** Takes ownership of {@code body}, and returns a view of it if its digest is valid, otherwise null. */
-    private @Nullable ByteBuf valid(BookieId bookie, long entry, ByteBuf body) {
+    private @Nullable ByteBuf verified(BookieId bookie, long entry, ByteBuf body) {
         ByteBuf copy = body.retainedDuplicate();
         try {
             digest.unpack(ledger.value(), entry, body).close();
             return copy;
         } catch (DigestMismatchException damaged) {
             LOG.warn("ledger={} entry={} bookie={} damaged copy: {}", ledger, entry, bookie, damaged.getMessage());
-            home.meters().onDamaged();
+            clientLoop.readMetrics().onDamaged();
             copy.release();
             return null;
         }
     }
 
     /** Identifies one run of a bookie process, as far as a client can tell: by its connection. */
-    private record Answerer(BookieId bookie, int connection) {}
+    private record BookieSession(BookieId bookie, int connection) {}
 
     /**
      * The result of a recovery.
@@ -352,5 +352,5 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
      * @param metadata the metadata of the closed ledger
      * @param decisions the recovery's decisions, one per line
      */
-    public record Recovered(Versioned<LedgerMetadata> record, String decisions) {}
+    public record Recovered(Versioned<LedgerMetadata> metadata, String decisions) {}
 }

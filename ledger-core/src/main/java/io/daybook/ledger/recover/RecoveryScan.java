@@ -26,10 +26,10 @@ final class RecoveryScan {
     private static final long WINDOW_BYTES = 16 << 20;
 
     /** The initial read-ahead for individual reads. It grows as those reads find entries. */
-    private static final int SINGLES_AT_FIRST = 4;
+    private static final int INITIAL_SINGLE_READS = 4;
 
     /** The size limit of one bulk response. */
-    private static final int PIECE_BYTES = 256 << 10;
+    private static final int BULK_READ_BYTES = 256 << 10;
 
     private final int attempt;
     private final FenceQuorum fences;
@@ -44,22 +44,22 @@ final class RecoveryScan {
     private long nextRead;
 
     @SlotBits
-    private final long[] answered;
+    private final long[] responded;
 
     @SlotBits
     private final long[] negative;
 
     // ---- read-ahead
     // The highest entry id that any bookie returned in the fence step.
-    private final long lastShown;
+    private final long highestKnownEntry;
     // Whether to use bulk reads. Cleared when they turn out to be unavailable.
     private boolean bulk;
     // The slot to try first for the next bulk read.
     private int nextSlot;
     // The size of the largest entry seen, in bytes.
-    private int largest;
+    private int largestEntryBytes;
     // The number of copies that individual reads have returned.
-    private long single;
+    private long singleReadHits;
 
     /** Creates a scan that starts at {@code first} and reads at most {@code windowEntries} ahead. */
     RecoveryScan(
@@ -74,12 +74,12 @@ final class RecoveryScan {
         this.replication = replication;
         this.effects = effects;
         this.copies = new ByteBuf[windowEntries];
-        this.answered = new long[windowEntries];
+        this.responded = new long[windowEntries];
         this.negative = new long[windowEntries];
         this.undecided = first;
         this.nextRead = first;
-        this.lastShown = fences.lastShown();
-        this.largest = fences.largest();
+        this.highestKnownEntry = fences.highestEntry();
+        this.largestEntryBytes = fences.largestEntryBytes();
         this.bulk = replication.ensemble() == replication.writeQuorum();
     }
 
@@ -89,17 +89,17 @@ final class RecoveryScan {
     void readAhead(long finished) {
         while (nextRead - undecided < copies.length) {
             long entry = nextRead;
-            long room = windowEntries() - (entry - finished - 1);
-            long piece = Math.min(Math.min(room, pieceEntries()), lastShown - entry + 1);
-            if (room <= 0) {
+            long freeEntries = windowEntries() - (entry - finished - 1);
+            long bulkCount = Math.min(Math.min(freeEntries, entriesPerBulkRead()), highestKnownEntry - entry + 1);
+            if (freeEntries <= 0) {
                 return;
-            } else if (bulk && piece > 1) {
-                for (int i = 0; i < piece; i++) {
-                    open();
+            } else if (bulk && bulkCount > 1) {
+                for (int i = 0; i < bulkCount; i++) {
+                    trackNextEntry();
                 }
-                readPiece(entry, entry + piece - 1, slotFor(entry), 0);
-            } else if (entry <= lastShown || entry - edge() < Math.max(SINGLES_AT_FIRST, 2 * single)) {
-                open();
+                readBulk(entry, entry + bulkCount - 1, slotFor(entry), 0);
+            } else if (entry <= highestKnownEntry || entry - firstUnknown() < Math.max(INITIAL_SINGLE_READS, 2 * singleReadHits)) {
+                trackNextEntry();
                 readSingle(entry);
             } else {
                 return;
@@ -108,16 +108,16 @@ final class RecoveryScan {
     }
 
     /** Returns the lowest undecided entry that is not known to exist from the fence step. */
-    private long edge() {
-        return Math.max(undecided, lastShown + 1);
+    private long firstUnknown() {
+        return Math.max(undecided, highestKnownEntry + 1);
     }
 
     private long windowEntries() {
-        return largest == 0 ? SINGLES_AT_FIRST : Math.max(1, Math.min(copies.length, WINDOW_BYTES / largest));
+        return largestEntryBytes == 0 ? INITIAL_SINGLE_READS : Math.max(1, Math.min(copies.length, WINDOW_BYTES / largestEntryBytes));
     }
 
-    private long pieceEntries() {
-        return largest == 0 ? 1 : PIECE_BYTES / largest;
+    private long entriesPerBulkRead() {
+        return largestEntryBytes == 0 ? 1 : BULK_READ_BYTES / largestEntryBytes;
     }
 
     private void readSingles(long first, long last) {
@@ -133,9 +133,9 @@ final class RecoveryScan {
         }
     }
 
-    private void readPiece(long first, long last, int slot, long tried) {
+    private void readBulk(long first, long last, int slot, long tried) {
         int count = (int) (last - first + 1);
-        if (!effects.bulkRead(attempt, fences.bookie(slot), slot, first, count, PIECE_BYTES, tried)) {
+        if (!effects.bulkRead(attempt, fences.bookie(slot), slot, first, count, BULK_READ_BYTES, tried)) {
             bulk = false;
             readSingles(first, last);
         }
@@ -145,7 +145,7 @@ final class RecoveryScan {
     private int slotFor(long entry) {
         for (int i = 0; i < replication.ensemble(); i++) {
             int slot = nextSlot++ % replication.ensemble();
-            if (fences.shown(slot) >= entry) {
+            if (fences.lastEntryOf(slot) >= entry) {
                 return slot;
             }
         }
@@ -167,16 +167,16 @@ final class RecoveryScan {
         }
         if (next > first) {
             // Either the response was full or the bookie lacks the next entry. Another read tells which.
-            readPiece(next, last, slot, tried);
+            readBulk(next, last, slot, tried);
         } else {
-            askAnother(first, last, tried | 1L << slot);
+            tryAnotherSlot(first, last, tried | 1L << slot);
         }
     }
 
-    private void askAnother(long first, long last, long tried) {
+    private void tryAnotherSlot(long first, long last, long tried) {
         for (int slot = 0; slot < replication.ensemble(); slot++) {
-            if ((tried & 1L << slot) == 0 && fences.shown(slot) >= first) {
-                readPiece(first, last, slot, tried);
+            if ((tried & 1L << slot) == 0 && fences.lastEntryOf(slot) >= first) {
+                readBulk(first, last, slot, tried);
                 return;
             }
         }
@@ -188,28 +188,28 @@ final class RecoveryScan {
      * unless the evidence is POSITIVE.
      */
     void onReply(int slot, long entry, Evidence evidence, @Nullable ByteBuf copy) {
-        single += copy != null ? 1 : 0;
+        singleReadHits += copy != null ? 1 : 0;
         vote(entry, slot, evidence, copy);
     }
 
     // ---- verdicts
 
-    private void open() {
-        int at = place(nextRead);
+    private void trackNextEntry() {
+        int at = indexOf(nextRead);
         copies[at] = null;
-        answered[at] = 0;
+        responded[at] = 0;
         negative[at] = 0;
         nextRead++;
     }
 
     private void vote(long entry, int slot, Evidence evidence, @Nullable ByteBuf copy) {
-        int at = place(entry);
+        int at = indexOf(entry);
         if (copy != null) {
-            largest = Math.max(largest, copy.readableBytes());
+            largestEntryBytes = Math.max(largestEntryBytes, copy.readableBytes());
         }
-        boolean counts = entry >= undecided && entry < nextRead && (answered[at] & 1L << slot) == 0;
+        boolean counts = entry >= undecided && entry < nextRead && (responded[at] & 1L << slot) == 0;
         if (counts) {
-            answered[at] |= 1L << slot;
+            responded[at] |= 1L << slot;
             negative[at] |= evidence == Evidence.NEGATIVE ? 1L << slot : 0;
         }
         if (counts && copies[at] == null) {
@@ -229,15 +229,15 @@ final class RecoveryScan {
         if (undecided == nextRead) {
             return Verdict.OPEN;
         }
-        int at = place(undecided);
-        boolean allIn = Long.bitCount(answered[at]) == replication.writeQuorum();
+        int at = indexOf(undecided);
+        boolean allResponded = Long.bitCount(responded[at]) == replication.writeQuorum();
         if (copies[at] != null) {
             return Verdict.PRESENT;
         }
         if (Long.bitCount(negative[at]) >= replication.absenceQuorum()) {
-            return allIn ? Verdict.ABSENT : Verdict.ABSENT_SO_FAR;
+            return allResponded ? Verdict.ABSENT : Verdict.ABSENT_SO_FAR;
         }
-        return allIn ? Verdict.UNDECIDABLE : Verdict.OPEN;
+        return allResponded ? Verdict.UNDECIDABLE : Verdict.OPEN;
     }
 
     /**
@@ -245,7 +245,7 @@ final class RecoveryScan {
      * owns the copy.
      */
     ByteBuf takePresent() {
-        int at = place(undecided);
+        int at = indexOf(undecided);
         ByteBuf copy = copies[at];
         Check.state(copy != null, "no copy of entry %s was found", undecided);
         copies[at] = null;
@@ -254,17 +254,17 @@ final class RecoveryScan {
     }
 
     /** Summarizes the responses for entry {@link #undecided()}, for messages. */
-    String explained() {
-        int no = Long.bitCount(negative[place(undecided)]);
-        int all = Long.bitCount(answered[place(undecided)]);
-        return "%d of %d bookies lack it, %d gave no definite response".formatted(no, replication.writeQuorum(), all - no);
+    String describe() {
+        int absent = Long.bitCount(negative[indexOf(undecided)]);
+        int all = Long.bitCount(responded[indexOf(undecided)]);
+        return "%d of %d bookies lack it, %d gave no definite response".formatted(absent, replication.writeQuorum(), all - absent);
     }
 
     /** Releases all buffered copies. */
     void discard() {
         for (long entry = undecided; entry < nextRead; entry++) {
-            ByteBuf copy = copies[place(entry)];
-            copies[place(entry)] = null;
+            ByteBuf copy = copies[indexOf(entry)];
+            copies[indexOf(entry)] = null;
             if (copy != null) {
                 copy.release();
             }
@@ -272,7 +272,7 @@ final class RecoveryScan {
         nextRead = undecided;
     }
 
-    private int place(long entry) {
+    private int indexOf(long entry) {
         return (int) (entry % copies.length);
     }
 

@@ -39,7 +39,7 @@ final class WriteBack {
     private final BusySlots busy;
     private final AppendWindow<Long> window;
     // The ensembles of the fragments that are not yet in the metadata, by first entry (R52).
-    private final TreeMap<Long, List<BookieId>> local = new TreeMap<>();
+    private final TreeMap<Long, List<BookieId>> localFragments = new TreeMap<>();
 
     /** Creates a write-back whose first entry will be {@code first}. */
     WriteBack(
@@ -95,12 +95,12 @@ final class WriteBack {
      */
     @Nullable
     LedgerException onReply(
-            BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String unanswered) {
+            BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String requestError) {
         if (!ensemble.serves(slot, bookie, tenure)) {
             return null;
         }
-        if (unanswered != null) {
-            return fail(slot, unanswered);
+        if (requestError != null) {
+            return fail(slot, requestError);
         }
         if (status == Status.OK) {
             busy.accepted(slot);
@@ -127,11 +127,11 @@ final class WriteBack {
         if (busy.retriesExhausted(slot)) {
             return fail(slot, "stayed too busy");
         }
-        effects.pause(attempt, LedgerRecovery.Pause.BUSY, slot, busy.startBackoff(slot));
+        effects.startTimer(attempt, LedgerRecovery.TimerKind.BUSY, slot, busy.startBackoff(slot));
         return null;
     }
 
-    void onBusyPauseOver(int slot) {
+    void onBackoffOver(int slot) {
         if (change.failed(slot)) {
             return;
         }
@@ -148,7 +148,7 @@ final class WriteBack {
             return null;
         }
         trace.note("slot %s: %s %s", slot, ensemble.member(slot), why);
-        effects.suspected(ensemble.member(slot), why);
+        effects.bookieFailed(ensemble.member(slot), why);
         EnsembleChange.Plan plan = change.plan((members, slots) -> effects.pick(replication, members, slots));
         Choice replacements = plan.replacements();
         switch (plan.verdict()) {
@@ -169,7 +169,7 @@ final class WriteBack {
         Check.state(
                 from >= snapshot.firstEntry(), "a fragment at %s would start below %s", from, snapshot.firstEntry());
         long replaced = change.install(members);
-        local.put(from, ensemble.members());
+        localFragments.put(from, ensemble.members());
         trace.note("writing back from entry %s to %s", from, members);
         for (int slot = 0; slot < ensemble.size(); slot++) {
             if ((replaced & 1L << slot) == 0) {
@@ -195,8 +195,8 @@ final class WriteBack {
      */
     List<Fragment> merged(List<Fragment> committed) {
         List<Fragment> fragments = new ArrayList<>(committed);
-        for (Map.Entry<Long, List<BookieId>> secret : local.entrySet()) {
-            Fragment fragment = new Fragment(secret.getKey(), secret.getValue());
+        for (Map.Entry<Long, List<BookieId>> unpublished : localFragments.entrySet()) {
+            Fragment fragment = new Fragment(unpublished.getKey(), unpublished.getValue());
             int last = fragments.size() - 1;
             if (fragments.get(last).firstEntry() == fragment.firstEntry()) {
                 fragments.set(last, fragment);

@@ -47,9 +47,9 @@ public final class AddBatcher {
     private final Bookies bookies;
     private final Duration timeout;
     private final ByteBufAllocator allocator;
-    private final Map<BookieId, ToBookie> batches = new LinkedHashMap<>();
+    private final Map<BookieId, BookieBatch> batches = new LinkedHashMap<>();
     // The batches that received entries in this pass.
-    private final List<ToBookie> filled = new ArrayList<>();
+    private final List<BookieBatch> filled = new ArrayList<>();
     private final Runnable passEnd = this::passEnd;
 
     // The chunk that is being filled in this pass.
@@ -60,7 +60,7 @@ public final class AddBatcher {
     private int packedAt;
     private int passBytes;
     private int lastPassBytes;
-    private boolean passEndAsked;
+    private boolean passEndScheduled;
     private List<Unsent> unsent = new ArrayList<>();
 
     AddBatcher(Loop loop, Bookies bookies, Duration timeout, ByteBufAllocator allocator) {
@@ -111,7 +111,7 @@ public final class AddBatcher {
             return digest.pack(ledger, entry, lac, length, payload, allocator);
         }
         int size = digest.overhead() + payload.readableBytes();
-        ByteBuf target; try { target = room(EntryGroup.LENGTH_SIZE + size, expectedBytes);
+        ByteBuf target; try { target = chunkWithSpace(EntryGroup.LENGTH_SIZE + size, expectedBytes);
         } catch (RuntimeException unsent) {
             payload.release();
             throw unsent;
@@ -123,7 +123,7 @@ public final class AddBatcher {
         return body;
     }
 
-    private ByteBuf room(int size, long expectedBytes) {
+    private ByteBuf chunkWithSpace(int size, long expectedBytes) {
         passBytes += size;
         ByteBuf current = chunk;
         if (current != null && current.writableBytes() >= size) {
@@ -133,26 +133,26 @@ public final class AddBatcher {
         long wanted = Math.max(expectedBytes, Math.max(lastPassBytes, 2L * passBytes));
         current = allocator.directBuffer(Math.max(size, (int) Math.min(wanted, CHUNK_BYTES_MAX)));
         chunk = current;
-        endPass();
+        schedulePassEnd();
         return current;
     }
 
     // ---- sending
 
     /** Returns the batch for {@code bookie}, which is the same object on every call. */
-    public ToBookie to(BookieId bookie) {
-        return batches.computeIfAbsent(bookie, ToBookie::new);
+    public BookieBatch to(BookieId bookie) {
+        return batches.computeIfAbsent(bookie, BookieBatch::new);
     }
 
-    private void endPass() {
-        if (!passEndAsked) {
-            passEndAsked = true;
+    private void schedulePassEnd() {
+        if (!passEndScheduled) {
+            passEndScheduled = true;
             loop.afterPass(passEnd);
         }
     }
 
     private void passEnd() {
-        passEndAsked = false;
+        passEndScheduled = false;
         lastPassBytes = passBytes;
         passBytes = 0;
         for (int i = 0; i < filled.size(); i++) {
@@ -172,7 +172,7 @@ public final class AddBatcher {
         packed = null;
         ByteBuf last = chunk;
         if (last != null) {
-            for (ToBookie batch : filled) {
+            for (BookieBatch batch : filled) {
                 if (batch.to > 0) {
                     batch.flush();
                 }
@@ -186,7 +186,7 @@ public final class AddBatcher {
      * The entries that will be sent to one bookie in one request. Their bytes are either a range of the chunk or a
      * private copy.
      */
-    public final class ToBookie {
+    public final class BookieBatch {
         private final BookieId bookie;
         private Senders senders = new Senders();
         private byte[] key = new byte[0];
@@ -198,7 +198,7 @@ public final class AddBatcher {
         // Whether this batch is in the filled list.
         private boolean listed;
 
-        private ToBookie(BookieId bookie) {
+        private BookieBatch(BookieId bookie) {
             this.bookie = bookie;
         }
 
@@ -211,7 +211,7 @@ public final class AddBatcher {
          * modified afterwards.
          */
         public void add(Sender sender, int slot, int tenure, long entry, byte[] masterKey, ByteBuf body) {
-            endPass();
+            schedulePassEnd();
             if (senders.count == ENTRIES_MAX || key != masterKey && !Arrays.equals(key, masterKey)) {
                 flush();
             }
@@ -284,65 +284,65 @@ public final class AddBatcher {
      * one section.
      */
     private static final class Senders implements Bookies.AddListener {
-        private static final int ENTRIES_FIRST = 16;
-        private static final int SECTIONS_FIRST = 4;
+        private static final int INITIAL_ENTRIES = 16;
+        private static final int INITIAL_SECTIONS = 4;
 
         // Elements per section in the sections array, at the following three offsets.
-        private static final int MARKS = 3;
+        private static final int FIELDS_PER_SECTION = 3;
         private static final int SLOT = 0;
         private static final int TENURE = 1;
         // The exclusive end index of the section's entries. A section starts where the previous one ends.
         private static final int END = 2;
 
         private int count;
-        private long[] entries = new long[ENTRIES_FIRST];
+        private long[] entries = new long[INITIAL_ENTRIES];
         // The writer of each section.
-        private Sender[] senders = new Sender[SECTIONS_FIRST];
+        private Sender[] senders = new Sender[INITIAL_SECTIONS];
         // The slot, tenure and end of each section.
-        private int[] marks = new int[SECTIONS_FIRST * MARKS];
+        private int[] sections = new int[INITIAL_SECTIONS * FIELDS_PER_SECTION];
         // The index of the last section.
         private int last = -1;
         // The section that was reported last. The search resumes there, because results usually arrive in order.
-        private int told;
+        private int lastReported;
 
         private void add(Sender sender, int slot, int tenure, long entry) {
             if (count == entries.length) {
                 entries = Arrays.copyOf(entries, count * 2);
             }
             entries[count++] = entry;
-            if (last < 0 || senders[last] != sender || mark(last, SLOT) != slot || mark(last, TENURE) != tenure) {
+            if (last < 0 || senders[last] != sender || sectionField(last, SLOT) != slot || sectionField(last, TENURE) != tenure) {
                 if (++last == senders.length) {
                     senders = Arrays.copyOf(senders, last * 2);
-                    marks = Arrays.copyOf(marks, last * 2 * MARKS);
+                    sections = Arrays.copyOf(sections, last * 2 * FIELDS_PER_SECTION);
                 }
                 senders[last] = sender;
-                marks[last * MARKS + SLOT] = slot;
-                marks[last * MARKS + TENURE] = tenure;
+                sections[last * FIELDS_PER_SECTION + SLOT] = slot;
+                sections[last * FIELDS_PER_SECTION + TENURE] = tenure;
             }
-            marks[last * MARKS + END] = count;
+            sections[last * FIELDS_PER_SECTION + END] = count;
         }
 
         @Override
         public void onAdds(BookieId bookie, int from, int to, Status status, @Nullable UnreachableException failure) {
             int at = from;
-            int index = start(told) <= from ? told : 0;
+            int index = start(lastReported) <= from ? lastReported : 0;
             while (at < to) {
-                if (mark(index, END) > at) {
-                    int end = Math.min(to, mark(index, END));
+                if (sectionField(index, END) > at) {
+                    int end = Math.min(to, sectionField(index, END));
                     senders[index].onAdds(
-                            bookie, mark(index, SLOT), mark(index, TENURE), entries, at, end, status, failure);
+                            bookie, sectionField(index, SLOT), sectionField(index, TENURE), entries, at, end, status, failure);
                     at = end;
                 }
-                told = index++;
+                lastReported = index++;
             }
         }
 
         private int start(int section) {
-            return section == 0 ? 0 : mark(section - 1, END);
+            return section == 0 ? 0 : sectionField(section - 1, END);
         }
 
-        private int mark(int section, int which) {
-            return marks[section * MARKS + which];
+        private int sectionField(int section, int which) {
+            return sections[section * FIELDS_PER_SECTION + which];
         }
 
         /** Tells each writer, once, that the batch could not be sent. */

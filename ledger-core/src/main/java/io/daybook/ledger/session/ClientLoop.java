@@ -34,7 +34,7 @@ public final class ClientLoop {
      * How long a bookie that failed a read is tried last. This is short, because trying it first costs at most one
      * speculative read.
      */
-    private static final Duration SLOW_STAY = Duration.ofSeconds(5);
+    private static final Duration SLOW_BOOKIE_PENALTY = Duration.ofSeconds(5);
 
     /** The maximum factor by which repeated failures lengthen a bookie's quarantine. */
     private static final int QUARANTINE_GROWTH = 4;
@@ -49,17 +49,17 @@ public final class ClientLoop {
     private final Supplier<Membership> membership;
     private final BiPredicate<BookieId, String> features;
     private final RecoveryLimits recoveryLimits;
-    private final ReadMeters meters;
+    private final ReadMetrics readMetrics;
     private final ClientMetrics metrics;
     private final PassClock clock;
-    private final KeptTraces traces;
+    private final TraceStore traces;
     private final Quarantine quarantine;
-    private final Quarantine slow;
-    private final LacAnnouncer.Pace lacPace;
+    private final Quarantine slowBookies;
+    private final LacAnnouncer.RateLimiter lacPace;
     private final ReplicaSelector replicas;
     private final AddBatcher batcher;
     private final Set<Handle> handles = new LinkedHashSet<>();
-    private final Promise<Void> ended;
+    private final Promise<Void> handlesClosed;
     private boolean closed;
 
     public ClientLoop(
@@ -72,10 +72,10 @@ public final class ClientLoop {
             Supplier<Candidates> registered,
             Supplier<Membership> membership,
             BiPredicate<BookieId, String> features,
-            ReadMeters meters,
+            ReadMetrics readMetrics,
             RecoveryLimits recoveryLimits) {
         this.loop = loop;
-        this.ended = loop.promise();
+        this.handlesClosed = loop.promise();
         this.connections = connections;
         this.metadata = metadata;
         this.config = config;
@@ -84,16 +84,16 @@ public final class ClientLoop {
         this.registered = registered;
         this.membership = membership;
         this.features = features;
-        this.meters = meters;
-        this.metrics = new ClientMetrics(meters.metrics());
+        this.readMetrics = readMetrics;
+        this.metrics = new ClientMetrics(readMetrics.metrics());
         this.clock = new PassClock(loop);
         this.recoveryLimits = recoveryLimits;
-        this.traces = new KeptTraces(metadata.notes("traces"), loop);
+        this.traces = new TraceStore(metadata.notes("traces"), loop);
         this.quarantine = new Quarantine(
                 loop.clock(), config.quarantine(), config.quarantine().multipliedBy(QUARANTINE_GROWTH));
-        this.slow = new Quarantine(loop.clock(), SLOW_STAY);
-        this.lacPace = new LacAnnouncer.Pace(loop);
-        this.replicas = new ReplicaSelector(slow, config.hedgeDelay().toNanos());
+        this.slowBookies = new Quarantine(loop.clock(), SLOW_BOOKIE_PENALTY);
+        this.lacPace = new LacAnnouncer.RateLimiter(loop);
+        this.replicas = new ReplicaSelector(slowBookies, config.hedgeDelay().toNanos());
         this.batcher = new AddBatcher(loop, connections.bookies(), config.addTimeout(), Buffers.POOL);
     }
 
@@ -124,8 +124,8 @@ public final class ClientLoop {
     }
 
     /** Returns the metrics of this loop's readers. */
-    public ReadMeters meters() {
-        return meters;
+    public ReadMetrics readMetrics() {
+        return readMetrics;
     }
 
     /** Returns the metrics of this loop's writers and recoveries. */
@@ -134,7 +134,7 @@ public final class ClientLoop {
     }
 
     /** Returns the store for decision traces. */
-    public KeptTraces traces() {
+    public TraceStore traces() {
         return traces;
     }
 
@@ -149,12 +149,12 @@ public final class ClientLoop {
     }
 
     /** Returns the bookies that recently failed a read or were slow, which are tried last. */
-    public Quarantine slow() {
-        return slow;
+    public Quarantine slowBookies() {
+        return slowBookies;
     }
 
     /** Returns the rate limiter for the explicit LAC updates of this loop's writers. */
-    public LacAnnouncer.Pace lacPace() {
+    public LacAnnouncer.RateLimiter lacPace() {
         return lacPace;
     }
 
@@ -210,17 +210,17 @@ public final class ClientLoop {
     }
 
     /** Registers an open handle. If the client is already closed, the handle is closed immediately. */
-    public void opened(Handle handle) {
+    public void register(Handle handle) {
         handles.add(handle);
         if (closed) {
             handle.onClientClosed();
         }
     }
 
-    public void left(Handle handle) {
+    public void unregister(Handle handle) {
         handles.remove(handle);
         if (closed && handles.isEmpty()) {
-            ended.complete(null);
+            handlesClosed.complete(null);
         }
     }
 
@@ -237,18 +237,18 @@ public final class ClientLoop {
      * Closes every handle. The promise completes when all have unregistered. A writer stays registered until each of
      * its adds in flight has succeeded or been recorded as missing.
      */
-    public Promise<Void> end() {
+    public Promise<Void> closeHandles() {
         closed = true;
         new ArrayList<>(handles).forEach(Handle::onClientClosed);
         if (handles.isEmpty()) {
-            ended.complete(null);
+            handlesClosed.complete(null);
         }
-        return ended;
+        return handlesClosed;
     }
 
     /** Closes every handle and the connections. */
     public void close() {
-        end();
+        closeHandles();
         connections.close().run();
     }
 

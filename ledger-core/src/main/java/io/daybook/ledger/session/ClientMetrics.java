@@ -6,7 +6,7 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
 import io.daybook.ledger.LedgerException;
 
-/** The metrics of the writers and recoveries on one loop. Readers use {@link ReadMeters}. Updated only on that loop. */
+/** The metrics of the writers and recoveries on one loop. Readers use {@link ReadMetrics}. Updated only on that loop. */
 public final class ClientMetrics {
 
     /**
@@ -19,7 +19,7 @@ public final class ClientMetrics {
     public final Counter appendedBytes;
 
     /** Failed appends, including those refused because the window was full. */
-    public final FailureCounter unappended;
+    public final FailureCounter appendFailures;
 
     /**
      * The time from an entry's first bookie acknowledgement until it is confirmed. Sampled for one entry at a time per
@@ -34,15 +34,15 @@ public final class ClientMetrics {
     public final Timer recoveries;
 
     /** Failed recoveries. */
-    public final FailureCounter unrecovered;
+    public final FailureCounter recoveryFailures;
 
     public ClientMetrics(Metrics metrics) {
         this.appends = metrics.timer("daybook.client.append.seconds");
         this.appendedBytes = metrics.counter("daybook.client.append.bytes");
-        this.unappended = new FailureCounter(metrics, "daybook.client.append.failures", LedgerException.class);
+        this.appendFailures = new FailureCounter(metrics, "daybook.client.append.failures", LedgerException.class);
         this.quorums = metrics.timer("daybook.client.quorum.seconds");
         this.ensembleChanges = metrics.timer("daybook.client.ensemble.change.seconds");
         this.recoveries = metrics.timer("daybook.client.recovery.seconds");
-        this.unrecovered = new FailureCounter(metrics, "daybook.client.recovery.failures", LedgerException.class);
+        this.recoveryFailures = new FailureCounter(metrics, "daybook.client.recovery.failures", LedgerException.class);
     }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /** A promise that is returned to the application. If its loop stops first, it fails with {@code HandleClosed}. */
 public final class ClientPromise<T> extends Promise<T> {
-    private long sinceNanos;
+    private long startNanos;
 
     private ClientPromise(Loop loop) {
         super(loop);
@@ -22,13 +22,13 @@ public final class ClientPromise<T> extends Promise<T> {
     }
 
     /** Returns when the operation started, by the loop's clock, or 0 if it has not. Must be called on the loop. */
-    public long sinceNanos() {
-        return sinceNanos;
+    public long startNanos() {
+        return startNanos;
     }
 
     /** Records when the operation started on the loop, for latency metrics. */
-    public void begins(long nanos) {
-        sinceNanos = nanos;
+    public void markStarted(long nanos) {
+        startNanos = nanos;
     }
 
     @Override

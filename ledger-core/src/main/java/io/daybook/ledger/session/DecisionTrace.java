@@ -19,7 +19,7 @@ public final class DecisionTrace {
     private final LedgerId ledger;
     private final int decisionsMax;
     private final ArrayDeque<String> decisions = new ArrayDeque<>();
-    private long forgotten;
+    private long dropped;
 
     public DecisionTrace(LedgerId ledger) {
         this(ledger, DECISIONS_MAX);
@@ -45,7 +45,7 @@ public final class DecisionTrace {
         }
         if (decisions.size() == decisionsMax) {
             decisions.removeFirst();
-            forgotten++;
+            dropped++;
         }
         decisions.addLast(format.formatted(values));
     }
@@ -59,9 +59,9 @@ public final class DecisionTrace {
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder("ledger ").append(ledger).append('\n');
-        long number = forgotten;
-        if (forgotten > 0) {
-            text.append("  (").append(forgotten).append(" earlier decisions dropped)\n");
+        long number = dropped;
+        if (dropped > 0) {
+            text.append("  (").append(dropped).append(" earlier decisions dropped)\n");
         }
         for (String decision : decisions) {
             text.append("  ").append(++number).append(". ").append(decision).append('\n');

@@ -59,7 +59,7 @@ public final class EntryLimit {
      * Lowers the limit after bookies that advertise none have rejected a payload of this size. The lower limit applies
      * until the registered bookies change, for example because one restarts.
      */
-    public void learn(int payloadBytes) {
+    public void lowerBelow(int payloadBytes) {
         Limit now = current();
         if (payloadBytes <= now.payloadBytesMax) {
             limit = new Limit(

@@ -15,27 +15,27 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the writer's loop.
  */
 public final class LacAnnouncer {
-    private static final long SPACING_NANOS = 200_000;
+    private static final long MIN_INTERVAL_NANOS = 200_000;
 
     private final Loop loop;
-    private final Pace pace;
+    private final RateLimiter limiter;
     private final LongConsumer send;
     private final Runnable passEnd = this::onPassEnd;
-    private final Runnable turn = this::onTurn;
+    private final Runnable deferredSend = this::onDeferredSend;
 
     private long announced = -1;
     private long lastSentNanos;
     private boolean everSent;
     private Loop.@Nullable Timer timer;
     // Whether a callback is scheduled for the end of the pass or with the rate limiter.
-    private boolean waits;
+    private boolean scheduled;
     private long latest = -1;
     private boolean idle;
     private boolean stopped;
 
-    public LacAnnouncer(Loop loop, Pace pace, LongConsumer send) {
+    public LacAnnouncer(Loop loop, RateLimiter limiter, LongConsumer send) {
         this.loop = loop;
-        this.pace = pace;
+        this.limiter = limiter;
         this.send = send;
     }
 
@@ -43,26 +43,26 @@ public final class LacAnnouncer {
     public void update(long lastAddConfirmed, boolean nothingInFlight) {
         latest = lastAddConfirmed;
         idle = nothingInFlight;
-        if (timer == null && !waits && isDue()) {
-            waits = true;
+        if (timer == null && !scheduled && isDue()) {
+            scheduled = true;
             loop.afterPass(passEnd);
         }
     }
 
     /** Checks again before sending, because a callback in this pass may have appended an entry that carries the LAC. */
     private void onPassEnd() {
-        waits = false;
+        scheduled = false;
         if (!isDue()) {
             return;
         }
-        long wait = everSent ? lastSentNanos + SPACING_NANOS - loop.clock().nanos() : 0;
+        long wait = everSent ? lastSentNanos + MIN_INTERVAL_NANOS - loop.clock().nanos() : 0;
         if (wait > 0) {
-            timer = loop.schedule(wait, this::onSpacingOver);
-        } else if (pace.atOnce()) {
+            timer = loop.schedule(wait, this::onIntervalElapsed);
+        } else if (limiter.tryAcquire()) {
             announce();
         } else {
-            waits = true;
-            pace.later(turn);
+            scheduled = true;
+            limiter.defer(deferredSend);
         }
     }
 
@@ -71,7 +71,7 @@ public final class LacAnnouncer {
     }
 
     /** Sends the LAC now if it has advanced, even if the writer is not idle. The first call also sends a LAC of -1. */
-    public void now() {
+    public void announceNow() {
         if ((latest > announced || !everSent) && !stopped) {
             announce();
         }
@@ -85,13 +85,13 @@ public final class LacAnnouncer {
         }
     }
 
-    private void onSpacingOver() {
+    private void onIntervalElapsed() {
         timer = null;
         update(latest, idle);
     }
 
-    private void onTurn() {
-        waits = false;
+    private void onDeferredSend() {
+        scheduled = false;
         if (isDue()) {
             announce();
         }
@@ -109,9 +109,9 @@ public final class LacAnnouncer {
      * become idle at the same time, the rest wait for a millisecond, because most will have appended an entry that
      * carries the LAC by then. Confined to the loop.
      */
-    public static final class Pace {
+    public static final class RateLimiter {
         /** The number of updates that are sent immediately in each period. A single writer never reaches it (R63b). */
-        public static final int AT_ONCE = 4;
+        public static final int IMMEDIATE_PER_PERIOD = 4;
 
         private static final long PERIOD_NANOS = 200_000;
 
@@ -124,20 +124,20 @@ public final class LacAnnouncer {
         private final Loop loop;
         // The delayed updates, at most one per writer.
         private List<Runnable> waiting = new ArrayList<>();
-        private long periodBegan;
+        private long periodStartNanos;
         // The number of updates sent in the current period.
         private int sent;
 
-        public Pace(Loop loop) {
+        public RateLimiter(Loop loop) {
             this.loop = loop;
         }
 
         /** Takes a permit to send an update now. If this returns false, the caller must use {@link #defer}. */
-        boolean atOnce() {
-            long nowNanos = loop.clock().nanos(); if (sent == 0 || nowNanos - periodBegan >= PERIOD_NANOS) { periodBegan = nowNanos;
+        boolean tryAcquire() {
+            long nowNanos = loop.clock().nanos(); if (sent == 0 || nowNanos - periodStartNanos >= PERIOD_NANOS) { periodStartNanos = nowNanos;
                 sent = 0;
             }
-            if (sent == AT_ONCE) {
+            if (sent == IMMEDIATE_PER_PERIOD) {
                 return false;
             }
             sent++;
@@ -145,16 +145,16 @@ public final class LacAnnouncer {
         }
 
         /** Runs {@code update} within a millisecond. */
-        void later(Runnable update) { waiting.add(update);
+        void defer(Runnable update) { waiting.add(update);
             if (waiting.size() == 1) {
-                loop.schedule(WAIT_NANOS, this::takeTurns);
+                loop.schedule(WAIT_NANOS, this::runDeferred);
             }
         }
 
-        private void takeTurns() {
-            List<Runnable> turns = waiting;
-            waiting = new ArrayList<>(turns.size());
-            turns.forEach(Runnable::run);
+        private void runDeferred() {
+            List<Runnable> due = waiting;
+            waiting = new ArrayList<>(due.size());
+            due.forEach(Runnable::run);
         }
     }
 }

@@ -37,8 +37,8 @@ public final class ReplicaSelector {
 
     private final Quarantine slow;
     private final long delayMaxNanos;
-    private final Latencies single = new Latencies();
-    private final Latencies many = new Latencies();
+    private final Latencies singleEntryLatencies = new Latencies();
+    private final Latencies multiEntryLatencies = new Latencies();
     private int credit = BURST * READS_PER_HEDGE;
 
     /**
@@ -59,11 +59,11 @@ public final class ReplicaSelector {
      * @param multiEntry whether the request is for several entries
      */
     public Search search(
-            LedgerId ledger, Replication replication, Fragment fragment, long entry, long weight, boolean several) {
+            LedgerId ledger, Replication replication, Fragment fragment, long entry, long entryBytes, boolean multiEntry) {
         credit = Math.min(BURST * READS_PER_HEDGE, credit + 1);
         int copies = replication.writeQuorum();
         BookieId[] order = new BookieId[copies];
-        int preferred = preferred(ledger, replication, entry, weight);
+        int preferred = preferred(ledger, replication, entry, entryBytes);
         int good = 0;
         int bad = copies;
         for (int i = 0; i < copies; i++) {
@@ -74,7 +74,7 @@ public final class ReplicaSelector {
                 order[good++] = bookie;
             }
         }
-        return new Search(order, several);
+        return new Search(order, multiEntry);
     }
 
     /**
@@ -82,10 +82,10 @@ public final class ReplicaSelector {
      * as possible: one if the ledger is not striped, and otherwise one for every {@code writeQuorum} adjacent slots,
      * namely the last, whose bookie stores the entries that start in all of them. The next run uses other bookies.
      */
-    private static int preferred(LedgerId ledger, Replication replication, long entry, long weight) {
+    private static int preferred(LedgerId ledger, Replication replication, long entry, long entryBytes) {
         int ensemble = replication.ensemble();
         int copies = replication.writeQuorum();
-        long perRun = Math.max(16, Long.highestOneBit(Math.max(1, RUN_BYTES / Math.max(1, weight))));
+        long perRun = Math.max(16, Long.highestOneBit(Math.max(1, RUN_BYTES / Math.max(1, entryBytes))));
         long run = ledger.value() + entry / perRun;
         // The run starts at slot (run mod ensemble size).
         int behind = (int) Math.floorMod(entry - run, (long) ensemble);
@@ -96,9 +96,9 @@ public final class ReplicaSelector {
     }
 
     /** Returns the hedge delay for one kind of read. */
-    private long delayNanos(boolean several) {
-        Latencies its = several ? many : single;
-        return its.known() ? Math.min(delayMaxNanos, Math.max(DELAY_MIN_NANOS, 2 * its.of99())) : delayMaxNanos;
+    private long delayNanos(boolean multiEntry) {
+        Latencies latencies = multiEntry ? multiEntryLatencies : singleEntryLatencies;
+        return latencies.known() ? Math.min(delayMaxNanos, Math.max(DELAY_MIN_NANOS, 2 * latencies.p99Nanos())) : delayMaxNanos;
     }
 
     /** Returns the shortest current hedge delay of any kind of read. */
@@ -112,24 +112,24 @@ public final class ReplicaSelector {
      */
     public final class Search {
         private final BookieId[] order;
-        private final boolean several;
+        private final boolean multiEntry;
 
         /** The number of bookies in {@link #order} that have been tried. */
-        private int asked;
+        private int tried;
 
-        private int answered;
+        private int finished;
         private int absent;
         private int unknown;
         private List<BookieId> damaged = List.of();
-        private long firstAskedNanos;
-        private long lastAskedNanos;
+        private long firstRequestNanos;
+        private long lastRequestNanos;
 
         /** The bookie that was tried last and has not responded. Null once it has been marked as slow. */
         private @Nullable BookieId awaited;
 
-        private Search(BookieId[] order, boolean several) {
+        private Search(BookieId[] order, boolean multiEntry) {
             this.order = order;
-            this.several = several;
+            this.multiEntry = multiEntry;
         }
 
         /**
@@ -138,12 +138,12 @@ public final class ReplicaSelector {
          */
         @Nullable
         public BookieId next(long nanos) {
-            if (asked == order.length) {
+            if (tried == order.length) {
                 return null;
             }
-            firstAskedNanos = asked == 0 ? nanos : firstAskedNanos;
-            lastAskedNanos = nanos;
-            awaited = order[asked++];
+            firstRequestNanos = tried == 0 ? nanos : firstRequestNanos;
+            lastRequestNanos = nanos;
+            awaited = order[tried++];
             return awaited;
         }
 
@@ -151,15 +151,15 @@ public final class ReplicaSelector {
          * Records the latency of a response with any status. Only the first bookie is sampled, because later ones are
          * tried only in unusual cases.
          */
-        public void timed(BookieId bookie, long nanos) {
+        public void recordLatency(BookieId bookie, long nanos) {
             if (bookie.equals(order[0])) {
-                (several ? many : single).add(nanos - firstAskedNanos);
+                (multiEntry ? multiEntryLatencies : singleEntryLatencies).add(nanos - firstRequestNanos);
             }
         }
 
         /** Records that {@code bookie} definitely lacks the entry. */
         public void absent(BookieId bookie) {
-            answered(bookie);
+            finished(bookie);
             absent++;
         }
 
@@ -167,19 +167,19 @@ public final class ReplicaSelector {
          * Records that {@code bookie} returned a copy that fails digest verification. That does not count as absence.
          */
         public void damaged(BookieId bookie) {
-            answered(bookie);
+            finished(bookie);
             damaged = damaged.isEmpty() ? new ArrayList<>() : damaged;
             damaged.add(bookie);
         }
 
         /** Records that {@code bookie} failed or gave no definite response. */
         public void unknown(BookieId bookie) {
-            answered(bookie);
+            finished(bookie);
             unknown++;
         }
 
-        private void answered(BookieId bookie) {
-            answered++;
+        private void finished(BookieId bookie) {
+            finished++;
             if (bookie.equals(awaited)) {
                 awaited = null;
             }
@@ -190,13 +190,13 @@ public final class ReplicaSelector {
          * hedge budget.
          */
         public boolean hedge(long nanos) {
-            long waited = nanos - lastAskedNanos;
+            long waited = nanos - lastRequestNanos;
             boolean late = waited >= delayMaxNanos;
             if (late && awaited != null) {
                 slow.admit(awaited, "slower than usual");
                 awaited = null;
             }
-            return asked < order.length && (late || waited >= delayNanos(several) && takeCredit());
+            return tried < order.length && (late || waited >= delayNanos(multiEntry) && takeCredit());
         }
 
         private boolean takeCredit() {
@@ -208,18 +208,18 @@ public final class ReplicaSelector {
         }
 
         /** Returns the number of bookies that have been tried. */
-        public int asked() {
-            return asked;
+        public int tried() {
+            return tried;
         }
 
         /** Returns the time from the first request until {@code nanos}. */
-        public long tookNanos(long nanos) {
-            return nanos - firstAskedNanos;
+        public long elapsedNanos(long nanos) {
+            return nanos - firstRequestNanos;
         }
 
         /** Returns whether every bookie has responded or failed. */
         public boolean exhausted() {
-            return answered == order.length;
+            return finished == order.length;
         }
 
         /**
@@ -243,7 +243,7 @@ public final class ReplicaSelector {
         private static final int SAMPLES_MIN = 64;
 
         /** When the histogram reaches this many samples, all counts are halved. */
-        private static final int SAMPLES_KEPT = 4096;
+        private static final int DECAY_THRESHOLD = 4096;
 
         private final int[] counts = new int[4 * 64];
         private int total;
@@ -253,9 +253,9 @@ public final class ReplicaSelector {
         }
 
         void add(long nanos) {
-            counts[step(Math.max(1, nanos))]++;
+            counts[bucketOf(Math.max(1, nanos))]++;
             total++;
-            if (total >= SAMPLES_KEPT) {
+            if (total >= DECAY_THRESHOLD) {
                 total = 0;
                 for (int i = 0; i < counts.length; i++) {
                     counts[i] /= 2;
@@ -265,7 +265,7 @@ public final class ReplicaSelector {
         }
 
         /** Returns the approximate 99th percentile in nanoseconds. */
-        long of99() {
+        long p99Nanos() {
             int above = total / 100;
             int at = counts.length - 1;
             for (int seen = counts[at]; at > 0 && seen <= above; seen += counts[at]) {
@@ -275,7 +275,7 @@ public final class ReplicaSelector {
             return power < 2 ? 1L << power : (4L + at % 4 + 1) << (power - 2);
         }
 
-        private static int step(long nanos) {
+        private static int bucketOf(long nanos) {
             int power = 63 - Long.numberOfLeadingZeros(nanos);
             int quarter = power < 2 ? 0 : (int) (nanos >>> (power - 2)) & 3;
             return 4 * power + quarter;

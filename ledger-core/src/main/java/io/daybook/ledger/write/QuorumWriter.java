@@ -73,7 +73,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     // The fields from here on are confined to the loop, unless they are volatile or set before publication.
     private final AddBatcher batcher;
     // The batch that was last used for each slot. The slot's bookie may have changed since.
-    private final AddBatcher.@Nullable ToBookie[] batches;
+    private final AddBatcher.@Nullable BookieBatch[] batches;
     private final LacBroadcast lacBroadcast;
     private final LacAnnouncer announcer;
     private final HintRecorder hints;
@@ -111,7 +111,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                 clientLoop.config().windowEntries(),
                 clientLoop.config().windowSize().bytes());
         this.batcher = clientLoop.batcher();
-        this.batches = new AddBatcher.@Nullable ToBookie[current.replication().ensemble()];
+        this.batches = new AddBatcher.@Nullable BookieBatch[current.replication().ensemble()];
         this.trace = new DecisionTrace(ledger);
         this.metadata = current;
         this.protocol = new AppendProtocol<>(
@@ -152,7 +152,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             writer.backPressure = new BackPressure(writer.progress);
             writer.ended.thenRun(writer::admitBlocked);
         }
-        clientLoop.opened(writer);
+        clientLoop.register(writer);
         writer.members.check();
         return options.explicitIds() ? new ExplicitIdWriter(writer, clientLoop.config()) : writer;
     }
@@ -315,7 +315,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         LedgerException refused = new LedgerException.WindowFull(
                 "the window of ledger %s is full (%s); append again when it is writable".formatted(ledger, progress));
         tryExecute(() -> {
-            clientLoop.metrics().unappended.count(refused);
+            clientLoop.metrics().appendFailures.count(refused);
             // The window may have drained already, in which case no other event would call the onWritable listener.
             afterEvent();
         });
@@ -384,7 +384,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
-        AddBatcher.ToBookie batch = batches[slot];
+        AddBatcher.BookieBatch batch = batches[slot];
         if (batch == null || !batch.bookie().equals(bookie)) {
             batch = batcher.to(bookie);
             batches[slot] = batch;
@@ -440,7 +440,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public void failed(Promise<Long> waiter, LedgerException why) {
-        clientLoop.metrics().unappended.count(why);
+        clientLoop.metrics().appendFailures.count(why);
         waiter.completeExceptionally(why);
     }
 
@@ -481,7 +481,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public void advanceLastAddConfirmed() {
-        tryExecute(announcer::now);
+        tryExecute(announcer::announceNow);
     }
 
     @Override
@@ -715,7 +715,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         ended.complete(null);
         if (trace.decisions().size() > 1) {
             // The trace is worth storing only if it has more than the close itself.
-            clientLoop.traces().keep(trace, "writer");
+            clientLoop.traces().store(trace, "writer");
         }
     }
 
@@ -727,7 +727,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         closed.completeExceptionally(why.forClose());
         ended.complete(failure instanceof LedgerException.HandleClosed ? null : failure);
         if (!(failure instanceof LedgerException.HandleClosed) && !(failure instanceof LedgerException.NoSuchLedger)) {
-            clientLoop.traces().keep(trace, "writer");
+            clientLoop.traces().store(trace, "writer");
         }
     }
 
@@ -742,7 +742,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
      * confirmed entry has either succeeded or been recorded as missing.
      */
     private void unregister() {
-        Futures.whenDone(hints.record(protocol.repairHints()), loop, (stored, unused) -> clientLoop.left(this));
+        Futures.whenDone(hints.record(protocol.repairHints()), loop, (stored, unused) -> clientLoop.unregister(this));
     }
 
     LedgerException loopStoppedFailure(Outcome outcome) {

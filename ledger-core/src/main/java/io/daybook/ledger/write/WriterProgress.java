@@ -92,7 +92,7 @@ final class WriterProgress {
     void onSubmitted(Promise<Long> waiter, int payloadBytes, ClientLoop clientLoop) {
         clientLoop.metrics().appendedBytes.add(payloadBytes);
         if (waiter instanceof ClientPromise<Long> timed) {
-            timed.begins(clientLoop.nanos());
+            timed.markStarted(clientLoop.nanos());
         }
     }
 
@@ -114,7 +114,7 @@ final class WriterProgress {
             clientLoop.metrics().quorums.record(clientLoop.nanos() - timedSinceNanos);
         }
         if (waiter instanceof ClientPromise<Long> timed) {
-            clientLoop.metrics().appends.record(clientLoop.nanos() - timed.sinceNanos());
+            clientLoop.metrics().appends.record(clientLoop.nanos() - timed.startNanos());
         }
     }
 

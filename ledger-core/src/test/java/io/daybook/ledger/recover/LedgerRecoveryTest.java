@@ -10,7 +10,7 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.protocol.Status;
-import io.daybook.ledger.recover.LedgerRecovery.Pause;
+import io.daybook.ledger.recover.LedgerRecovery.TimerKind;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +39,7 @@ final class LedgerRecoveryTest {
 
     @Test
     void anOpenLedgerIsClaimedFirstOneInRecoveryIsJoined() {
-        r.recovery.onRecord(open, 5);
+        r.recovery.onMetadata(open, 5);
         assertThat(r.lastWrite().state()).isEqualTo(LedgerState.IN_RECOVERY);
         assertThat(r.expectedVersion).isEqualTo(5);
         assertThat(r.fences).isEmpty();
@@ -54,7 +54,7 @@ final class LedgerRecoveryTest {
 
     @Test
     void aLostClaimIsReadAgainSoThatTheWritersNewFragmentIsFenced() {
-        r.recovery.onRecord(open, 5);
+        r.recovery.onMetadata(open, 5);
 
         r.recovery.onConflict(open.withLastFragment(new Fragment(3, ids("b4", "b2", "b3"))), 6);
         assertThat(r.expectedVersion).isEqualTo(6);
@@ -65,7 +65,7 @@ final class LedgerRecoveryTest {
 
     @Test
     void aDeletedLedgerCannotBeRecovered() {
-        r.recovery.onRecord(open, 5);
+        r.recovery.onMetadata(open, 5);
 
         r.recovery.onDeleted();
 
@@ -91,11 +91,11 @@ final class LedgerRecoveryTest {
         r.fenced(0, 5, 4);
         r.fenced(1, 5, 4);
         assertThat(r.pauses).singleElement().satisfies(p -> {
-            assertThat(p.kind()).isEqualTo(Pause.FENCE);
+            assertThat(p.kind()).isEqualTo(TimerKind.FENCE);
             assertThat(p.nanos()).isEqualTo(200_000_000);
         });
 
-        r.pauseOver(Pause.FENCE);
+        r.pauseOver(TimerKind.FENCE);
 
         assertThat(r.reads).startsWith("b3 e5");
         r.fenced(2, 9, 8); // too late to move the start
@@ -346,7 +346,7 @@ final class LedgerRecoveryTest {
         r.answer("b1", 0, Status.BUSY);
         int before = r.adds.size();
 
-        r.pauseOver(Pause.BUSY);
+        r.pauseOver(TimerKind.BUSY);
 
         assertThat(r.adds).hasSize(before + 1);
         assertThat(r.suspects).isEmpty();

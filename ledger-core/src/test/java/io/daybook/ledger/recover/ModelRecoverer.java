@@ -83,12 +83,12 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
                 };
     }
 
-    private boolean moot(int attempt, LedgerRecovery.Pause pause, long number) {
+    private boolean moot(int attempt, LedgerRecovery.TimerKind pause, long number) {
         return ended()
                 || world.leavesOutIdle()
                         && (attempt < lastAttempt
-                                || pause == LedgerRecovery.Pause.FENCE && reading
-                                || pause == LedgerRecovery.Pause.ABSENCE
+                                || pause == LedgerRecovery.TimerKind.FENCE && reading
+                                || pause == LedgerRecovery.TimerKind.ABSENCE
                                         && (endFound || sealing || number < undecided));
     }
 
@@ -121,7 +121,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     void act(int what) {
         if (what == 0) {
             started = true;
-            recovery.onRecord(world.record().now(), world.record().version());
+            recovery.onMetadata(world.record().now(), world.record().version());
         } else {
             world.budget().crashes--;
             alive = false;
@@ -294,10 +294,10 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     }
 
     @Override
-    public void suspected(BookieId bookie, String why) {}
+    public void bookieFailed(BookieId bookie, String why) {}
 
     @Override
-    public void pause(int attempt, LedgerRecovery.Pause pause, long number, long nanos) {
+    public void startTimer(int attempt, LedgerRecovery.TimerKind pause, long number, long nanos) {
         world.record()
                 .later(
                         this,
@@ -305,7 +305,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
                         pause,
                         (long) attempt << 32 | number,
                         () -> moot(attempt, pause, number),
-                        () -> recovery.onPauseOver(attempt, pause, number));
+                        () -> recovery.onTimer(attempt, pause, number));
     }
 
     @Override

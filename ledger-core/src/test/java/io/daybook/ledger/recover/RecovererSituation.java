@@ -10,7 +10,7 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.protocol.Status;
-import io.daybook.ledger.recover.LedgerRecovery.Pause;
+import io.daybook.ledger.recover.LedgerRecovery.TimerKind;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ final class RecovererSituation implements StateMachine.Driven {
     }
 
     private static RecovererSituation claiming() {
-        return begun().then(s -> s.recovery.onRecord(s.record, 5));
+        return begun().then(s -> s.recovery.onMetadata(s.record, 5));
     }
 
     private static RecovererSituation fencing() {
@@ -68,7 +68,7 @@ final class RecovererSituation implements StateMachine.Driven {
     }
 
     private static RecovererSituation scanning() {
-        return covered().then(s -> s.h.pauseOver(Pause.FENCE));
+        return covered().then(s -> s.h.pauseOver(TimerKind.FENCE));
     }
 
     /** b1 and b2 have shown entry 6, with 4 confirmed; 5 and 6 are asked of b1. */
@@ -78,7 +78,7 @@ final class RecovererSituation implements StateMachine.Driven {
             s.h.fenced(0, 6, 4);
             s.h.fenced(1, 6, 4);
             s.fenced = 2;
-            s.h.pauseOver(Pause.FENCE);
+            s.h.pauseOver(TimerKind.FENCE);
             s.entry = 7;
         });
     }
@@ -106,14 +106,14 @@ final class RecovererSituation implements StateMachine.Driven {
     private static RecovererSituation closingAgain() {
         return begun().then(s -> {
             for (int i = 0; i < 15; i++) {
-                s.recovery.onRecord(s.joined(), 5);
+                s.recovery.onMetadata(s.joined(), 5);
             }
-            s.recovery.onRecord(s.record, 5);
+            s.recovery.onMetadata(s.record, 5);
             s.h.commit();
             s.h.fencedEmpty(0);
             s.h.fencedEmpty(1);
             s.fenced = 2;
-            s.h.pauseOver(Pause.FENCE);
+            s.h.pauseOver(TimerKind.FENCE);
             s.writeBack();
             s.absentEverywhere(6);
             s.h.ok("b2", 5);
@@ -198,9 +198,9 @@ final class RecovererSituation implements StateMachine.Driven {
     }
 
     private static void metadata(StateMachine<RecovererSituation> m) {
-        m.event("record open", "onRecord", s -> s.recovery.onRecord(s.record, 6));
-        m.event("record in recovery", "onRecord", s -> s.recovery.onRecord(s.joined(), 6));
-        m.event("record closed", "onRecord", s -> s.recovery.onRecord(s.record.withClosed(7, 80), 6));
+        m.event("record open", "onRecord", s -> s.recovery.onMetadata(s.record, 6));
+        m.event("record in recovery", "onRecord", s -> s.recovery.onMetadata(s.joined(), 6));
+        m.event("record closed", "onRecord", s -> s.recovery.onMetadata(s.record.withClosed(7, 80), 6));
         m.event("written", "onCommitted", s -> s.h.commit());
         m.event("conflict: open", "onConflict", s -> s.recovery.onConflict(s.record, 9));
         m.event("conflict: in recovery, same last fragment", "onConflict", s -> s.recovery.onConflict(s.joined(), 9));
@@ -234,12 +234,12 @@ final class RecovererSituation implements StateMachine.Driven {
                 NOT_COVERED,
                 "pause for fences over",
                 "onPauseOver",
-                s -> s.recovery.onPauseOver(s.h.attempt, Pause.FENCE, 0));
+                s -> s.recovery.onTimer(s.h.attempt, TimerKind.FENCE, 0));
         m.event(
                 "pause for absence over",
                 "onPauseOver",
-                s -> s.recovery.onPauseOver(s.h.attempt, Pause.ABSENCE, s.entry));
-        m.event("pause of a busy slot over", "onPauseOver", s -> s.recovery.onPauseOver(s.h.attempt, Pause.BUSY, 2));
+                s -> s.recovery.onTimer(s.h.attempt, TimerKind.ABSENCE, s.entry));
+        m.event("pause of a busy slot over", "onPauseOver", s -> s.recovery.onTimer(s.h.attempt, TimerKind.BUSY, 2));
     }
 
     private static void reads(StateMachine<RecovererSituation> m) {

@@ -65,7 +65,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
     }
 
     RecoveryHarness start(LedgerMetadata record) {
-        recovery.onRecord(record, 5);
+        recovery.onMetadata(record, 5);
         if (!writes.isEmpty()) {
             commit();
         }
@@ -149,11 +149,11 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         recovery.onWriteBackReply(attempt, add.bookie, add.slot, add.tenure, entry, Status.OK, "timed out");
     }
 
-    void pauseOver(LedgerRecovery.Pause kind) {
+    void pauseOver(LedgerRecovery.TimerKind kind) {
         for (Pause pause : List.copyOf(pauses)) {
             if (pause.kind == kind) {
                 pauses.remove(pause);
-                recovery.onPauseOver(pause.attempt, kind, pause.number);
+                recovery.onTimer(pause.attempt, kind, pause.number);
             }
         }
     }
@@ -224,13 +224,13 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
     }
 
     @Override
-    public void suspected(BookieId bookie, String why) {
+    public void bookieFailed(BookieId bookie, String why) {
         effects.add("suspected");
         suspects.add(bookie);
     }
 
     @Override
-    public void pause(int ofAttempt, LedgerRecovery.Pause pause, long number, long nanos) {
+    public void startTimer(int ofAttempt, LedgerRecovery.TimerKind pause, long number, long nanos) {
         effects.add("pause(%s)".formatted(pause));
         pauses.add(new Pause(ofAttempt, pause, number, nanos));
     }
@@ -256,5 +256,5 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         }
     }
 
-    record Pause(int attempt, LedgerRecovery.Pause kind, long number, long nanos) {}
+    record Pause(int attempt, LedgerRecovery.TimerKind kind, long number, long nanos) {}
 }

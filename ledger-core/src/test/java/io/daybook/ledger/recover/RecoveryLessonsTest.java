@@ -82,7 +82,7 @@ final class RecoveryLessonsTest {
                     }
                 }
                 if (read == r.reads.size() && added == r.adds.size()) {
-                    Arrays.stream(LedgerRecovery.Pause.values()).forEach(r::pauseOver);
+                    Arrays.stream(LedgerRecovery.TimerKind.values()).forEach(r::pauseOver);
                 }
             }
 

@@ -7,7 +7,7 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.protocol.Status;
-import io.daybook.ledger.recover.LedgerRecovery.Pause;
+import io.daybook.ledger.recover.LedgerRecovery.TimerKind;
 import io.daybook.ledger.session.RecoveryLimits;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +41,7 @@ final class RecoveryScanTest {
         r.absent(0, 0);
         r.absent(1, 0);
         assertThat(r.writes).hasSize(1);
-        assertThat(r.pauses).extracting(RecoveryHarness.Pause::kind).endsWith(Pause.ABSENCE);
+        assertThat(r.pauses).extracting(RecoveryHarness.Pause::kind).endsWith(TimerKind.ABSENCE);
 
         r.found(2, 0, -1);
 
@@ -54,7 +54,7 @@ final class RecoveryScanTest {
         r.absent(0, 0);
         r.absent(1, 0);
 
-        r.pauseOver(Pause.ABSENCE);
+        r.pauseOver(TimerKind.ABSENCE);
 
         assertThat(r.lastWrite().lastEntry()).isEqualTo(-1);
     }
@@ -64,7 +64,7 @@ final class RecoveryScanTest {
         r.start(open).fencedAllEmpty();
         r.absent(0, 0);
         r.readFailed(1, 0, Status.IO_ERROR);
-        r.pauseOver(Pause.ABSENCE);
+        r.pauseOver(TimerKind.ABSENCE);
         assertThat(r.failure).isNull();
 
         r.readFailed(2, 0, Status.UNKNOWN_STATE);

@@ -91,15 +91,15 @@ final class KeptTracesTest {
     void theOldestLinesGiveWay() {
         byte[] kept = new byte[0];
         for (int i = 0; i < 10; i++) {
-            kept = KeptTraces.merged(kept, Collections.nCopies(10, "  decision of round " + i));
+            kept = TraceStore.merged(kept, Collections.nCopies(10, "  decision of round " + i));
         }
         assertThat(new String(kept, StandardCharsets.UTF_8).lines())
-                .hasSize(KeptTraces.LINES_MAX)
+                .hasSize(TraceStore.LINES_MAX)
                 .endsWith("  decision of round 9")
                 .doesNotContain("  decision of round 2");
 
-        byte[] long1 = KeptTraces.merged(kept, Collections.nCopies(60, "x".repeat(500)));
+        byte[] long1 = TraceStore.merged(kept, Collections.nCopies(60, "x".repeat(500)));
 
-        assertThat(long1.length).isBetween(KeptTraces.BYTES_MAX - 501, KeptTraces.BYTES_MAX);
+        assertThat(long1.length).isBetween(TraceStore.BYTES_MAX - 501, TraceStore.BYTES_MAX);
     }
 }

@@ -139,7 +139,7 @@ final class ReplicaSelectorTest {
     private void answers(int count, long nanos) {
         for (int i = 0; i < count; i++) {
             ReplicaSelector.Search search = search(0, false);
-            search.timed(next(search), nanos);
+            search.recordLatency(next(search), nanos);
         }
     }
 }

@@ -136,7 +136,7 @@ final class WriterPartsTest {
         SimWorld world = new SimWorld(5);
         SimLoop loop = world.node("n").loop("db");
         List<Long> announced = new ArrayList<>();
-        LacAnnouncer announcer = new LacAnnouncer(loop, new LacAnnouncer.Pace(loop), announced::add);
+        LacAnnouncer announcer = new LacAnnouncer(loop, new LacAnnouncer.RateLimiter(loop), announced::add);
 
         loop.enter(() -> announcer.update(0, false));
         assertThat(announced).isEmpty();
@@ -149,7 +149,7 @@ final class WriterPartsTest {
         assertThat(announced).containsExactly(1L, 3L);
         loop.enter(() -> announcer.update(4, false));
         world.runFor(Duration.ofSeconds(1));
-        announcer.now();
+        announcer.announceNow();
         assertThat(announced).containsExactly(1L, 3L, 4L);
         announcer.stop();
         loop.enter(() -> announcer.update(5, true));
@@ -161,7 +161,7 @@ final class WriterPartsTest {
         SimWorld world = new SimWorld(5);
         SimLoop loop = world.node("n").loop("db");
         List<Long> announced = new ArrayList<>();
-        LacAnnouncer announcer = new LacAnnouncer(loop, new LacAnnouncer.Pace(loop), announced::add);
+        LacAnnouncer announcer = new LacAnnouncer(loop, new LacAnnouncer.RateLimiter(loop), announced::add);
 
         loop.enter(() -> {
             announcer.update(1, true);
@@ -177,7 +177,7 @@ final class WriterPartsTest {
     void whenManyWritersFallIdleTogetherAFewAnnounceAtOnceAndOfTheOthersOnlyThoseThatStayIdle() {
         SimWorld world = new SimWorld(6);
         SimLoop loop = world.node("n").loop("db");
-        LacAnnouncer.Pace pace = new LacAnnouncer.Pace(loop);
+        LacAnnouncer.RateLimiter pace = new LacAnnouncer.RateLimiter(loop);
         List<String> announced = new ArrayList<>();
         List<LacAnnouncer> writers = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -186,14 +186,14 @@ final class WriterPartsTest {
         }
 
         loop.enter(() -> writers.forEach(writer -> writer.update(7, true)));
-        assertThat(announced).hasSize(LacAnnouncer.Pace.AT_ONCE);
+        assertThat(announced).hasSize(LacAnnouncer.RateLimiter.IMMEDIATE_PER_PERIOD);
         loop.enter(() -> {
             writers.subList(0, 90).forEach(writer -> writer.update(7, false)); // an entry that carries 7 is under way
             writers.get(99).update(8, true);
         });
         world.runFor(Duration.ofMillis(2));
 
-        assertThat(announced).hasSize(LacAnnouncer.Pace.AT_ONCE + 10).contains("w90:7", "w98:7", "w99:8");
+        assertThat(announced).hasSize(LacAnnouncer.RateLimiter.IMMEDIATE_PER_PERIOD + 10).contains("w90:7", "w98:7", "w99:8");
         loop.enter(() -> writers.get(50).update(8, true)); // the crowd is gone
         assertThat(announced).endsWith("w50:8");
     }

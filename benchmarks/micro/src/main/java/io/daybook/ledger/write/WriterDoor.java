@@ -27,7 +27,7 @@ import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.EntryLimit;
-import io.daybook.ledger.session.ReadMeters;
+import io.daybook.ledger.session.ReadMetrics;
 import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.ledger.transport.Bookies;
 import java.lang.reflect.Proxy;
@@ -71,7 +71,7 @@ public final class WriterDoor {
                 () -> new Candidates(bookies, List.of()),
                 () -> Membership.UNKNOWN,
                 (bookie, feature) -> true,
-                new ReadMeters(new Metrics()),
+                new ReadMetrics(new Metrics()),
                 RecoveryLimits.DEFAULT);
     }
 
