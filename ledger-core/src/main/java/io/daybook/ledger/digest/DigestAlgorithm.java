@@ -12,22 +12,27 @@ import java.util.zip.Checksum;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** One way to compute a digest: bytes are fed in, then the digest is written or compared. Keeps state between the calls: one thread. */
+/**
+ * An incremental digest computation: the caller feeds bytes, and then writes or verifies the digest. Not thread-safe.
+ */
 interface DigestAlgorithm {
 
-    /** Feeds bytes that {@code buffer} has from its position to its limit. */
+    /** Feeds the remaining bytes of {@code buffer}. */
     void feed(ByteBuffer buffer);
 
-    /** Feeds bytes of an array. */
+    /** Feeds a range of an array. */
     void feed(byte[] bytes, int from, int length);
 
-    /** Writes the digest of all that was fed at {@code index} of {@code into} and starts anew. */
+    /** Writes the digest of the fed bytes at {@code index} of {@code into}, and resets the computation. */
     void finishInto(ByteBuf into, int index);
 
-    /** Whether the digest of all that was fed stands at {@code index} of {@code stored}; starts anew. Borrows. */
+    /**
+     * Returns whether the digest of the fed bytes equals the one at {@code index} of {@code stored}, and resets the
+     * computation. Borrows the buffer.
+     */
     boolean finishMatches(ByteBuf stored, int index);
 
-    /** The algorithm of {@code type}. */
+    /** Creates the algorithm for {@code type}. */
     static DigestAlgorithm of(DigestType type, Password password) {
         return switch (type) {
             case CRC32 -> new Crc(new CRC32(), 8);
@@ -37,7 +42,7 @@ interface DigestAlgorithm {
         };
     }
 
-    /** A cyclic redundancy check of 32 bits, stored in four or, with zeros before it, eight bytes. */
+    /** A 32-bit CRC, which is stored in four bytes or zero-extended to eight. */
     final class Crc implements DigestAlgorithm {
         private final Checksum checksum;
         private final int size;
@@ -80,7 +85,7 @@ interface DigestAlgorithm {
         }
     }
 
-    /** HMAC-SHA1 with the key that the password gives. */
+    /** HMAC-SHA1 with a key that is derived from the password. */
     final class Hmac implements DigestAlgorithm {
         private final Mac mac;
 
@@ -89,7 +94,7 @@ interface DigestAlgorithm {
                 mac = Mac.getInstance("HmacSHA1");
                 mac.init(new SecretKeySpec(LedgerKeys.macKey(password), "HmacSHA1"));
             } catch (GeneralSecurityException impossible) {
-                throw new IllegalStateException("this Java has no HmacSHA1, which every Java must have", impossible);
+                throw new IllegalStateException("this JVM lacks the mandatory algorithm HmacSHA1", impossible);
             }
         }
 
@@ -116,7 +121,7 @@ interface DigestAlgorithm {
         }
     }
 
-    /** No digest. */
+    /** The empty digest, which matches everything. */
     final class None implements DigestAlgorithm {
         @Override
         public void feed(ByteBuffer buffer) {}

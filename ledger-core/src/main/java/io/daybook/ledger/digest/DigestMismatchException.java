@@ -3,7 +3,10 @@ package io.daybook.ledger.digest;
 import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 
-/** Bytes that a bookie returned are not what a writer with this password and digest type sent; another replica may have them whole. */
+/**
+ * The bytes that a bookie returned failed verification with the ledger's digest type and password. Another replica may
+ * be intact.
+ */
 public final class DigestMismatchException extends DaybookException {
     private static final long serialVersionUID = 1;
 

@@ -9,14 +9,17 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs entries and explicit-LAC packets of one ledger into their stored form, and verifies them when they come back.
+ * Encodes the entries and explicit LAC packets of one ledger with their digests, and verifies them when they are read.
+ * The format is described in docs/formats/entry.md.
  *
- * <p>Keeps the state of a running checksum, so one instance belongs to one loop or one handle; it is cheap enough to make
- * one for each. Format: docs/formats/entry.md.
+ * <p>Not thread-safe, because it holds a running checksum. An instance is cheap, so each writer or reader has its own.
  */
 public final class EntryDigest {
 
-    /** Up to here a payload is copied behind its header: one buffer is cheaper to send three times than two. */
+    /**
+     * Payloads up to this size are copied after their header, because one buffer is cheaper to send to each bookie than
+     * two.
+     */
     private static final int COPIED_BYTES_MAX = 4096;
 
     private static final int LAC_SIZE = 16;
@@ -29,7 +32,7 @@ public final class EntryDigest {
         this.algorithm = algorithm;
     }
 
-    /** A digest of {@code type}; the password matters to HMAC only. */
+    /** Creates a digest of the given type. Only HMAC uses the password. */
     public static EntryDigest of(DigestType type, Password password) {
         return new EntryDigest(type, DigestAlgorithm.of(type, password));
     }
@@ -38,16 +41,16 @@ public final class EntryDigest {
         return type;
     }
 
-    /** Bytes that a packaged entry has more than its payload. */
+    /** Returns the number of bytes that an encoded entry has in addition to its payload. */
     public int overhead() {
         return EntryHeader.SIZE + type.size();
     }
 
     /**
-     * The stored form of an entry: header, digest, payload. Takes {@code payload} over; the result is the caller's.
+     * Encodes an entry as header, digest and payload. Takes ownership of {@code payload}; the caller owns the result.
      *
-     * @param lac last confirmed id the writer knows, −1 if none
-     * @param length payload bytes of the ledger up to and including this entry
+     * @param lac the writer's last add confirmed, or -1 if there is none
+     * @param length the total payload bytes of the ledger up to and including this entry
      */
     public ByteBuf pack(
             long ledgerId, long entryId, long lac, long length, ByteBuf payload, ByteBufAllocator allocator) {
@@ -69,12 +72,15 @@ public final class EntryDigest {
         return allocator.compositeBuffer(2).addComponents(true, packed, payload);
     }
 
-    /** Whether {@link #packInto} takes an entry of so many payload bytes; a larger payload is better not copied. */
+    /** Returns whether a payload of this size is small enough to be copied with {@link #packInto}. */
     public static boolean packsSmall(int payloadBytes) {
         return payloadBytes <= COPIED_BYTES_MAX;
     }
 
-    /** As {@link #pack}, but behind what is in {@code out} already, which only the caller holds and which has room. Takes {@code payload} over. */
+    /**
+     * Encodes an entry at the writer index of {@code out}, which must have enough space and must not be in use by
+     * another thread. Takes ownership of {@code payload}.
+     */
     public void packInto(ByteBuf out, long ledgerId, long entryId, long lac, long length, ByteBuf payload) {
         int payloadSize = payload.readableBytes();
         int at = out.writerIndex();
@@ -88,17 +94,17 @@ public final class EntryDigest {
     }
 
     /**
-     * Verifies a stored entry. Takes {@code body} over and passes it on as the payload of the result; after a failure it is
-     * released.
+     * Verifies and decodes an entry. Takes ownership of {@code body}, which becomes the payload of the result or is
+     * released on failure.
      *
-     * @param entryId the entry that was asked for, or −1 to accept any
-     * @throws DigestMismatchException if the bytes are not that entry as its writer packed it
+     * @param entryId the id of the requested entry, or -1 to accept any
+     * @throws DigestMismatchException if the bytes are corrupt or belong to another entry
      */
     public LedgerEntry unpack(long ledgerId, long entryId, ByteBuf body) {
         String problem = problem(ledgerId, entryId, body);
         if (problem != null) {
             body.release();
-            throw new DigestMismatchException("entry %s of ledger %d %s; another replica may have it whole"
+            throw new DigestMismatchException("entry %s of ledger %d %s; another replica may be intact"
                     .formatted(entryId < 0 ? "(last)" : Long.toString(entryId), ledgerId, problem));
         }
         long foundId = EntryHeader.entryId(body);
@@ -107,7 +113,7 @@ public final class EntryDigest {
         return new LedgerEntry(ledgerId, foundId, lac, length, body.skipBytes(overhead()));
     }
 
-    /** The explicit-LAC packet: what WRITE_LAC carries. The result is the caller's. */
+    /** Encodes an explicit LAC packet, which is the body of a WRITE_LAC request. The caller owns the result. */
     public ByteBuf packLac(long ledgerId, long lac, ByteBufAllocator allocator) {
         ByteBuf packet = allocator.directBuffer(LAC_SIZE + type.size());
         packet.writeLong(ledgerId).writeLong(lac).writerIndex(LAC_SIZE + type.size());
@@ -117,9 +123,9 @@ public final class EntryDigest {
     }
 
     /**
-     * The last confirmed id in an explicit-LAC packet. Takes {@code packet} over.
+     * Verifies an explicit LAC packet and returns its LAC. Takes ownership of {@code packet}.
      *
-     * @throws DigestMismatchException if it is not a packet of this ledger as its writer packed it
+     * @throws DigestMismatchException if the packet is corrupt or belongs to another ledger
      */
     public long unpackLac(long ledgerId, ByteBuf packet) {
         try {
@@ -142,7 +148,7 @@ public final class EntryDigest {
 
     private static DigestMismatchException badLac(long ledgerId, String problem) {
         return new DigestMismatchException(
-                "explicit last-confirmed packet of ledger %d %s; ask another replica".formatted(ledgerId, problem));
+                "the explicit LAC packet of ledger %d %s; try another replica".formatted(ledgerId, problem));
     }
 
     private @Nullable String problem(long ledgerId, long entryId, ByteBuf body) {
@@ -165,14 +171,14 @@ public final class EntryDigest {
         return null;
     }
 
-    /** Feeds a buffer that only we hold yet, through its own view: no garbage. */
+    /** Feeds a buffer that no other thread uses yet, through its internal NIO view, which allocates nothing. */
     private void feedOwn(ByteBuf buffer, int index, int length) {
         if (length > 0) {
             algorithm.feed(buffer.internalNioBuffer(index, length));
         }
     }
 
-    /** Feeds a buffer that others may hold too, in whatever pieces it has; never copies. */
+    /** Feeds a buffer that may be shared or composite, without copying it. */
     private void feed(ByteBuf buffer, int index, int length) {
         if (length == 0 || type == DigestType.DUMMY) {
             return;

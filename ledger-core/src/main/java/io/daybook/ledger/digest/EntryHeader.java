@@ -3,15 +3,16 @@ package io.daybook.ledger.digest;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The fixed fields at the start of a packaged entry, read without verifying anything. Offsets count from the buffer's reader index; every method
- * borrows and moves no index. The caller has checked that the buffer is long enough.
+ * Reads the fixed header fields of an encoded entry, without verifying its digest. The entry starts at the buffer's
+ * reader index. Every method borrows the buffer and leaves its indices unchanged. The caller must have checked that the
+ * buffer is long enough.
  */
 public final class EntryHeader {
 
-    /** Bytes before the digest. */
+    /** The size of the header, which precedes the digest. */
     public static final int SIZE = 32;
 
-    /** Bytes that a bookie looks at: ledger, entry and last confirmed id. */
+    /** The size of the fields that a bookie reads: the ledger id, the entry id and the LAC. */
     public static final int IDS_SIZE = 24;
 
     private EntryHeader() {}
@@ -24,12 +25,15 @@ public final class EntryHeader {
         return entry.getLong(entry.readerIndex() + 8);
     }
 
-    /** The confirmed id its writer knew, −1 if none; may be the entry's own id or more in repackaged copies. */
+    /**
+     * Returns the writer's LAC when it sent the entry, or -1 if there was none. In a copy that was re-encoded, this may
+     * be the entry's own id or higher.
+     */
     public static long lastAddConfirmed(ByteBuf entry) {
         return entry.getLong(entry.readerIndex() + 16);
     }
 
-    /** Payload bytes of the ledger up to and including this entry. */
+    /** Returns the total payload bytes of the ledger up to and including this entry. */
     public static long length(ByteBuf entry) {
         return entry.getLong(entry.readerIndex() + 24);
     }

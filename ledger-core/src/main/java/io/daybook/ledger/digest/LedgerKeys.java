@@ -5,20 +5,20 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The two keys that a ledger's password gives. */
+/** Derives the master key and the HMAC key from a ledger's password. */
 public final class LedgerKeys {
 
-    /** Bytes of a key. */
+    /** The size of a key in bytes. */
     public static final int SIZE = 20;
 
     private LedgerKeys() {}
 
-    /** The key that bookies compare before they accept an entry or a fence. */
+    /** Returns the master key, which a bookie checks before it accepts an add or a fence. */
     public static byte[] masterKey(Password password) {
         return derive("ledger", password);
     }
 
-    /** The key of HMAC digests; never sent. */
+    /** Returns the key for HMAC digests, which is never sent to a bookie. */
     public static byte[] macKey(Password password) {
         return derive("mac", password);
     }
@@ -29,7 +29,7 @@ public final class LedgerKeys {
             sha.update(purpose.getBytes(StandardCharsets.US_ASCII));
             return sha.digest(password.bytes());
         } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("this Java has no SHA-1, which every Java must have", impossible);
+            throw new IllegalStateException("this JVM lacks the mandatory algorithm SHA-1", impossible);
         }
     }
 }

@@ -1,10 +1,10 @@
 /**
- * Checksums and authentication codes over entries: {@link io.daybook.ledger.digest.EntryDigest} puts an entry into its stored form and
- * verifies it again, {@link io.daybook.ledger.digest.EntryHeader} looks at a stored entry without verifying it, {@link
- * io.daybook.ledger.digest.LedgerKeys} turns a password into keys.
+ * Checksums and authentication codes of entries. {@link io.daybook.ledger.digest.EntryDigest} encodes and verifies
+ * entries, {@link io.daybook.ledger.digest.EntryHeader} reads their header fields without verification, and
+ * {@link io.daybook.ledger.digest.LedgerKeys} derives keys from a password.
  *
- * <p>Bookies store what is made here without looking further than the first 24 bytes. Nothing here knows loops or connections; an
- * {@code EntryDigest} belongs to whoever made it. Format: docs/formats/entry.md.
+ * <p>Bookies store encoded entries unchanged. This package does not depend on loops or connections. The format is
+ * described in docs/formats/entry.md.
  */
 @NullMarked
 package io.daybook.ledger.digest;

@@ -8,17 +8,17 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The registered bookies a choice is made from, as of one moment.
+ * A snapshot of the registered bookies, from which a placement policy chooses.
  *
- * @param writable take new ledgers
- * @param readOnly registered, but only serve what they have
- * @param topology where they stand
+ * @param writable the bookies that accept new ledgers
+ * @param readOnly the bookies that are registered but only serve existing data
+ * @param topology the racks and zones of the bookies
  * @hidden
  */
 @Internal
 public record Candidates(List<BookieId> writable, List<BookieId> readOnly, Topology topology) {
 
-    /** Nobody is known. */
+    /** The snapshot without any bookies. */
     public static final Candidates NONE = new Candidates(List.of(), List.of());
 
     public Candidates {
@@ -26,12 +26,12 @@ public record Candidates(List<BookieId> writable, List<BookieId> readOnly, Topol
         readOnly = readOnly.stream().sorted().distinct().toList();
     }
 
-    /** Bookies that do not say where they stand. */
+    /** Creates a snapshot without topology information. */
     public Candidates(List<BookieId> writable, List<BookieId> readOnly) {
         this(writable, readOnly, Topology.UNKNOWN);
     }
 
-    /** The candidates once the register says {@code members}. */
+    /** Returns the snapshot for the new registry content {@code members}. */
     public Candidates after(Membership members) {
         return new Candidates(
                 new ArrayList<>(members.writable().keySet()),
@@ -39,7 +39,7 @@ public record Candidates(List<BookieId> writable, List<BookieId> readOnly, Topol
                 topology.after(members));
     }
 
-    /** Whether {@code bookie} is registered in any mode. */
+    /** Returns whether {@code bookie} is registered, as writable or read-only. */
     public boolean registered(BookieId bookie) {
         return Collections.binarySearch(writable, bookie) >= 0 || Collections.binarySearch(readOnly, bookie) >= 0;
     }

@@ -11,18 +11,20 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What a policy chose, and why it passed over the rest.
+ * The result of a placement decision: the chosen bookies, and why the others were not chosen.
  *
- * @param bookies chosen, distinct, in the order asked for; if there were not enough that fit, some of them
- * @param wanted how many were asked for
- * @param passedOver every other known bookie with the reason it was not eligible, in words
- * @param rule what made it impossible to find more although bookies were left, in words; empty if it was the number of bookies
+ * @param bookies the chosen bookies, distinct and in the requested order; fewer than {@code wanted} if not enough
+ *     qualified
+ * @param wanted the number of bookies requested
+ * @param passedOver every known bookie that was not eligible, with a readable reason
+ * @param rule the constraint that prevented a complete choice although bookies were left, or the empty string if there
+ *     were simply too few
  * @hidden
  */
 @Internal
 public record Choice(List<BookieId> bookies, int wanted, Map<BookieId, String> passedOver, String rule) {
 
-    /** Bookies that a message names; of more it gives the number. */
+    /** The maximum number of bookies that a message lists by name. The rest are only counted. */
     private static final int EXPLAINED_MAX = 12;
 
     public Choice {
@@ -31,17 +33,20 @@ public record Choice(List<BookieId> bookies, int wanted, Map<BookieId, String> p
         Check.argument(new TreeSet<>(bookies).size() == bookies.size(), "%s names a bookie twice", bookies);
     }
 
-    /** A choice that nothing but the number of bookies stood in the way of. */
+    /** Creates a choice that was not limited by any constraint other than the number of bookies. */
     public Choice(List<BookieId> bookies, int wanted, Map<BookieId, String> passedOver) {
         this(bookies, wanted, passedOver, "");
     }
 
-    /** Whether as many were found as were asked for. */
+    /** Returns whether as many bookies were chosen as requested. */
     public boolean complete() {
         return bookies.size() == wanted;
     }
 
-    /** For messages: {@code found 1 of 3 (b2 is read-only, b4 was quarantined 3 s ago: no answer in time)}; of bounded length. */
+    /**
+     * Describes the choice for an error message of bounded length, for example {@code found 1 of 3 (b2 is read-only, b4
+     * was quarantined 3 s ago (stayed too busy))}.
+     */
     public String explained() {
         String reasons = passedOver.entrySet().stream()
                 .limit(EXPLAINED_MAX)

@@ -5,7 +5,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.Labels;
 
 /**
- * What may fail as a whole, taking every bookie in it along.
+ * A kind of unit whose failure takes down all the bookies in it.
  *
  * @hidden
  */
@@ -28,17 +28,18 @@ public enum FailureDomain {
     };
 
     /**
-     * The domain of {@code bookie} in words, such as {@code rack a/r1}. One that does not say where it stands is a domain of its own and never lumped
-     * together with others.
+     * Returns the readable name of a bookie's domain, such as {@code rack a/r1}. A bookie without the label forms a
+     * domain of its own.
      */
     abstract String of(BookieId bookie, Labels labels);
 
-    /** {@code racks} or {@code zones}. */
+    /** Returns {@code racks} or {@code zones}, for messages. */
     String plural() {
         return this == RACK ? "racks" : "zones";
     }
 
     private static String unknown(BookieId bookie) {
-        return "no known place but that of " + bookie; // cannot be confused with a label, which has no blanks
+        // This cannot collide with the name of a rack or zone.
+        return "the unlabeled domain of " + bookie;
     }
 }

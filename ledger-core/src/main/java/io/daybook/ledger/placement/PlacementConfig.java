@@ -7,16 +7,16 @@ import io.daybook.ledger.placement.SpreadPlacement.Strictness;
 import java.util.Objects;
 
 /**
- * How a client chooses bookies: section {@code placement} of a client's configuration.
+ * The settings for choosing bookies, which correspond to the {@code client.placement} section of a configuration file.
  *
- * @param policy what copies are spread over
- * @param strictness whether a choice that spreads too little is refused; means nothing to {@link Policy#RANDOM}
- * @param domainsMin racks or zones that each write set must span where that is required
+ * @param policy the kind of failure domain over which replicas are spread
+ * @param strictness whether a placement that spans too few domains is refused; has no effect with {@link Policy#RANDOM}
+ * @param domainsMin the number of racks or zones that each write set must span with {@link Strictness#REQUIRE}
  */
 public record PlacementConfig(Policy policy, Strictness strictness, int domainsMin) {
     private static final int DOMAINS_MAX = 64;
 
-    /** Any bookie will do. */
+    /** Random placement, which ignores racks and zones. */
     public static final PlacementConfig DEFAULT = new PlacementConfig(Policy.RANDOM, Strictness.PREFER, 2);
 
     public PlacementConfig {
@@ -29,7 +29,10 @@ public record PlacementConfig(Policy policy, Strictness strictness, int domainsM
                 DOMAINS_MAX);
     }
 
-    /** Reads the section; problems are recorded there. */
+    /**
+     * Reads the {@code placement} section of a configuration. Invalid values are reported to {@code section} instead of
+     * being thrown.
+     */
     public static PlacementConfig from(ConfigSection section) {
         Policy policy = DEFAULT.policy;
         String wanted = section.text("policy", "random");
@@ -43,17 +46,17 @@ public record PlacementConfig(Policy policy, Strictness strictness, int domainsM
         if (!strictness.equals("prefer") && !strictness.equals("require")) {
             section.problem(
                     "strictness",
-                    "must be prefer (place as well as can be) or require (refuse what spreads too little), not '"
+                    "must be prefer (spread replicas as widely as possible) or require (refuse a placement that spans too few domains), not '"
                             + strictness + "'");
         }
         return new PlacementConfig(
                 policy,
                 strictness.equals("require") ? Strictness.REQUIRE : Strictness.PREFER,
                 section.integer(
-                        "domains-min", DEFAULT.domainsMin, 1, DOMAINS_MAX)); // more to survive more domains' loss
+                        "domains-min", DEFAULT.domainsMin, 1, DOMAINS_MAX));
     }
 
-    /** A policy as configured; for one loop. */
+    /** Creates the configured policy. Each loop needs its own instance. */
     public PlacementPolicy create(Entropy entropy) {
         return switch (policy) {
             case RANDOM -> new RandomPlacement(entropy);
@@ -62,7 +65,7 @@ public record PlacementConfig(Policy policy, Strictness strictness, int domainsM
         };
     }
 
-    /** What the copies of an entry are spread over. */
+    /** The kind of failure domain over which the replicas of an entry are spread. */
     public enum Policy {
         RANDOM,
         RACK_AWARE,

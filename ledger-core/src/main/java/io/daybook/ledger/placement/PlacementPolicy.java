@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Chooses bookies for fragments. An implementation is used by one loop at a time and answers inside the call.
+ * Chooses the bookies for a fragment. Implementations are synchronous, and each instance is used by one loop at a time.
  *
- * <p>Whatever the policy: chosen bookies are registered and writable, distinct, and none of {@code excluded} (R5, R46).
+ * <p>Every policy chooses only distinct, registered, writable bookies that are not excluded (R5, R46).
  *
  * @hidden
  */
@@ -17,18 +17,19 @@ import java.util.Map;
 public interface PlacementPolicy {
 
     /**
-     * The ensemble of a new ledger.
+     * Chooses the ensemble of a new ledger.
      *
-     * @param excluded bookies not to be used, with the reason in words, such as {@code is quarantined}
+     * @param excluded bookies that must not be chosen, each with a readable reason such as {@code is quarantined}
      */
     Choice newEnsemble(Replication replication, Candidates candidates, Map<BookieId, String> excluded);
 
     /**
-     * One bookie for each of {@code slots}, in that order, none of them in {@code ensemble}; in an incomplete choice, bookies for some of the slots.
+     * Chooses one replacement for each of {@code slots}, in that order, from outside the ensemble. An incomplete choice
+     * has bookies for only some of the slots.
      *
-     * @param ensemble the fragment's list as it is, failed slots included
-     * @param slots slots that need another bookie, ascending
-     * @param excluded bookies not to be used, with the reason in words; members of {@code ensemble} need not be among them
+     * @param ensemble the current ensemble, including the failed bookies
+     * @param slots the slots to replace, in ascending order
+     * @param excluded bookies that must not be chosen, each with a readable reason; it need not include the ensemble
      */
     Choice replacements(
             Replication replication,

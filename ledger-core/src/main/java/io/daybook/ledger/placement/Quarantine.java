@@ -8,32 +8,37 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bookies that failed lately and are given no new fragments for a while (R46). Belongs to one loop; at most {@link #MEMBERS_MAX}, of which the one whose time is
- * over soonest makes room. A bookie leaves by itself when its time is over; one that fails again soon after stays twice as long as the last time, up to a
- * bound.
+ * A set of bookies that failed recently and are avoided for a limited time (R46). A bookie that fails again soon after
+ * its quarantine expires is quarantined for twice as long, up to a maximum.
+ *
+ * <p>The set holds at most {@link #MEMBERS_MAX} bookies, and evicts the one whose quarantine ends first. Confined to
+ * one loop.
  */
 public final class Quarantine {
     static final int MEMBERS_MAX = 1024;
-    private static final int REASON_MAX = 200; // characters
+    // The maximum length of a stored reason, in characters.
+    private static final int REASON_MAX = 200;
 
     private final Clock clock;
     private final long stayNanos;
     private final long longestNanos;
     private final Map<BookieId, Stay> members = new TreeMap<>();
 
-    /** Every stay takes {@code stay}; zero for none at all. */
+    /** Creates a quarantine with a fixed duration. A duration of zero disables it. */
     public Quarantine(Clock clock, Duration stay) {
         this(clock, stay, stay);
     }
 
-    /** The first stay takes {@code stay}, later ones of a bookie that fails again and again up to {@code longest}. */
+    /** Creates a quarantine that lasts {@code duration} at first, and up to {@code longest} after repeated failures. */
     public Quarantine(Clock clock, Duration stay, Duration longest) {
         this.clock = clock;
         this.stayNanos = stay.toNanos();
         this.longestNanos = longest.toNanos();
     }
 
-    /** Admits {@code bookie}, or begins its time again; {@code why} is shown to whoever asks why it was not chosen. */
+    /**
+     * Quarantines {@code bookie}, or restarts its quarantine. {@code why} appears in messages that explain a placement.
+     */
     public void admit(BookieId bookie, String why) {
         long now = clock.nanos();
         members.values().removeIf(its -> its.forgotten(now));
@@ -46,13 +51,16 @@ public final class Quarantine {
         members.put(bookie, new Stay(now, stay, reason));
     }
 
-    /** Whether {@code bookie} is in quarantine now. */
+    /** Returns whether {@code bookie} is quarantined now. */
     public boolean holds(BookieId bookie) {
         Stay its = members.get(bookie);
         return its != null && !its.over(clock.nanos());
     }
 
-    /** Members of this moment with the reason in words, as {@link PlacementPolicy} takes them; a new map. */
+    /**
+     * Returns a new map of the currently quarantined bookies and their reasons, in the form that
+     * {@link PlacementPolicy} expects.
+     */
     public Map<BookieId, String> reasons() {
         long now = clock.nanos();
         members.values().removeIf(its -> its.forgotten(now));
@@ -81,7 +89,7 @@ public final class Quarantine {
         members.keySet().remove(first);
     }
 
-    /** One stay; remembered for as long again as it took, so that a repetition is known as one. */
+    /** One quarantine period. It is remembered for twice its duration, so that a repeated failure can be recognized. */
     private record Stay(long since, long nanos, String why) {
         boolean over(long now) {
             return now - since >= nanos;

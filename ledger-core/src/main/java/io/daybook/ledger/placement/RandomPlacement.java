@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Any eligible bookie is as good as any other of its weight: spreads ledgers evenly over bookies, wherever they stand. */
+/** Chooses eligible bookies at random, in proportion to their weights, and ignores racks and zones. */
 public final class RandomPlacement implements PlacementPolicy {
     private final Entropy entropy;
 

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What all policies agree on: who may be chosen at all, and why the others may not (R46 step 3). */
+/**
+ * Determines which bookies are eligible for a placement, and why the others are not. All policies share this step
+ * (R46).
+ */
 final class Screening {
     private final List<BookieId> eligible = new ArrayList<>();
     private final Map<BookieId, String> reasons;
@@ -31,12 +34,12 @@ final class Screening {
         }
     }
 
-    /** May be chosen, by id; a list of the caller's. */
+    /** Returns the eligible bookies, sorted by id. The caller may modify the list. */
     List<BookieId> eligible() {
         return eligible;
     }
 
-    /** Why others may not; a map of the caller's. */
+    /** Returns why each other bookie is not eligible. The caller may modify the map. */
     Map<BookieId, String> reasons() {
         return reasons;
     }

@@ -14,12 +14,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads the copies of each entry over as many racks or zones as there are: every write set, which is each run of write-quorum slots, spans as many domains as
- * can be. Among what spreads equally well chance decides, by weight.
+ * A rack-aware or zone-aware placement policy. Every write set spans as many failure domains as possible. Among equally
+ * good placements it chooses at random, in proportion to the bookies' weights.
  *
- * <p>With {@link Strictness#PREFER} an ensemble is found whenever there are enough bookies. With {@link Strictness#REQUIRE} a choice whose write sets span fewer
- * than the minimum is refused with the reason; a replacement needs no more than its write sets had before, since refusing it would not bring back a spread
- * that was never there.
+ * <p>With {@link Strictness#PREFER}, it finds an ensemble whenever there are enough bookies. With
+ * {@link Strictness#REQUIRE}, it refuses a placement in which a write set spans fewer than the minimum number of
+ * domains, and gives the reason. A replacement only has to preserve the spread that a write set already had, because
+ * refusing it would not improve that spread.
  */
 public final class SpreadPlacement implements PlacementPolicy {
     private final FailureDomain kind;
@@ -27,18 +28,23 @@ public final class SpreadPlacement implements PlacementPolicy {
     private final int minimum;
     private final Entropy entropy;
 
-    /** Whether too little spread is a reason to refuse. */
+    /**
+     * Whether a placement that spans too few failure domains is accepted ({@code PREFER}) or refused ({@code REQUIRE}).
+     */
     public enum Strictness {
         PREFER,
         REQUIRE
     }
 
     /**
-     * @param kind what to spread over
-     * @param minimum domains that each write set must span with {@link Strictness#REQUIRE}, 1 or more; where write sets are smaller, each bookie another one
+     * Creates the policy.
+     *
+     * @param kind the kind of failure domain
+     * @param minimum the number of domains, 1 or more, that each write set must span with {@link Strictness#REQUIRE}; a
+     *     smaller write set must have each bookie in a different domain
      */
     public SpreadPlacement(FailureDomain kind, Strictness strictness, int minimum, Entropy entropy) {
-        Check.argument(minimum >= 1, "a minimum of %s domains means nothing, it must be at least 1", minimum);
+        Check.argument(minimum >= 1, "the minimum number of domains is %s but must be at least 1", minimum);
         this.kind = kind;
         this.strictness = strictness;
         this.minimum = minimum;
@@ -89,7 +95,8 @@ public final class SpreadPlacement implements PlacementPolicy {
             }
             return new Choice(chosen, slots.size(), screened.reasons());
         }
-        List<Integer> left = new ArrayList<>(); // not all at once: tell what stands in the way of those that are left
+        // Not all slots can be replaced together. Replace them one by one, and explain what blocks the remaining ones.
+        List<Integer> left = new ArrayList<>();
         for (int slot : slots) {
             if (!eligible.isEmpty() && refill(replication, members, List.of(slot), ensemble, eligible, topology)) {
                 BookieId found = Objects.requireNonNull(members[slot], "a slot was left free");
@@ -105,11 +112,14 @@ public final class SpreadPlacement implements PlacementPolicy {
         }
         String rule = eligible.isEmpty()
                 ? ""
-                : "each write set must go on spanning %d %s".formatted(floor(replication), kind.plural());
+                : "each write set must still span %d %s".formatted(floor(replication), kind.plural());
         return new Choice(chosen, slots.size(), reasons, rule);
     }
 
-    /** Frees {@code slots} of {@code members} and fills them; leaves {@code members} as they were if that is not allowed. */
+    /**
+     * Replaces the bookies in {@code slots} of {@code members}. Returns false, and leaves {@code members} unchanged, if
+     * no allowed placement exists.
+     */
     private boolean refill(
             Replication replication,
             @Nullable BookieId[] members,
@@ -129,10 +139,11 @@ public final class SpreadPlacement implements PlacementPolicy {
     }
 
     /**
-     * Fills the null slots of {@code members}, spread as well as can be; false, with nothing changed, if that is not well enough.
+     * Fills the null slots of {@code members} with the widest possible spread. Returns false, without changing
+     * anything, if that spread is not sufficient.
      *
-     * @param before the members whose spread is to be kept; empty for a new ensemble
-     * @param eligible at least as many as there are null slots
+     * @param before the ensemble whose spread must be preserved, or an empty list for a new ensemble
+     * @param eligible the candidates, at least as many as there are null slots
      */
     private boolean fill(
             Replication replication,
@@ -141,13 +152,15 @@ public final class SpreadPlacement implements PlacementPolicy {
             List<BookieId> eligible,
             Topology topology) {
         Numbering domains = new Numbering(members, topology);
-        Map<String, List<BookieId>> byDomain = new LinkedHashMap<>(); // those that stand there, by chance and weight
+        // The eligible bookies of each domain, in weighted random order.
+        Map<String, List<BookieId>> byDomain = new LinkedHashMap<>();
         for (BookieId bookie : new WeightedDraw<BookieId>(eligible, topology::weight, entropy).drawAll()) {
             byDomain.computeIfAbsent(topology.domain(bookie, kind), none -> new ArrayList<>())
                     .add(bookie);
         }
+        // This many domains allow the same spread as an unlimited number.
         int limit =
-                Math.max(SpreadSearch.DOMAINS_MAX, 2 * members.length); // enough to spread as if there were no limit
+                Math.max(SpreadSearch.DOMAINS_MAX, 2 * members.length);
         List<Integer> order = new ArrayList<>();
         List<List<BookieId>> rooms = new ArrayList<>();
         for (String domain : byDomain.keySet()) {
@@ -160,7 +173,8 @@ public final class SpreadPlacement implements PlacementPolicy {
                 rooms.set(number, byDomain.getOrDefault(domain, List.of()));
             }
         }
-        for (int number = 0; number < domains.size(); number++) { // where only members stand
+        for (int number = 0; number < domains.size(); number++) {
+            // Add the domains that contain current members but no eligible bookie.
             if (number >= rooms.size()) {
                 rooms.add(List.of());
             }
@@ -187,7 +201,7 @@ public final class SpreadPlacement implements PlacementPolicy {
         return true;
     }
 
-    /** What each write set must span: by the slot it begins at. */
+    /** Returns the minimum number of domains for each write set, indexed by the write set's first slot. */
     private int[] floors(Replication replication, List<BookieId> before, Topology topology) {
         int[] floors = new int[replication.ensemble()];
         for (int start = 0; start < floors.length && strictness == Strictness.REQUIRE; start++) {
@@ -211,11 +225,11 @@ public final class SpreadPlacement implements PlacementPolicy {
     }
 
     private String rule(Replication replication, int domains, int bookies) {
-        return "each write set must span %d %s but the %d eligible bookies stand in %d"
+        return "each write set must span %d %s but the %d eligible bookies are in %d"
                 .formatted(floor(replication), kind.plural(), bookies, domains);
     }
 
-    /** Why {@code bookie} was not taken for any of the slots that are {@code left}. */
+    /** Explains why {@code bookie} was not chosen for any of the unfilled slots in {@code left}. */
     private String conflict(
             Replication replication,
             @Nullable BookieId[] members,
@@ -239,7 +253,9 @@ public final class SpreadPlacement implements PlacementPolicy {
         return "is in " + domain;
     }
 
-    /** Numbers for the domains of one choice; those of members come first. */
+    /**
+     * Assigns consecutive numbers to the domains of one placement, starting with the domains of the current members.
+     */
     private final class Numbering {
         private final Map<String, Integer> numbers = new TreeMap<>();
         private final int[] ofMembers;

@@ -4,43 +4,59 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a domain for each free slot of an ensemble so that every write set spans as many domains as it can: the smallest number over the write sets that a
- * free slot belongs to is made as large as possible, where a write set that cannot span so many for itself counts as content with all it can.
+ * Assigns a failure domain to each free slot of an ensemble so that the write sets span as many domains as possible. It
+ * maximizes the smallest spread among the write sets that contain a free slot. A write set that cannot reach the target
+ * counts as satisfied if it reaches its own maximum.
  *
- * <p>A search with backtracking, most promising domain first. Its work is bounded by {@link #STEPS_MAX}; within that it is exact, beyond it may settle
- * for less than the best. Domains are numbers from 0.
+ * <p>This is a backtracking search that tries the most promising domain first. It is exact within {@link #STEPS_MAX}
+ * steps, and may return a worse result beyond that. Domains are numbered from 0.
  */
 final class SpreadSearch {
-    /** Domains tried at slots, in one choice; a few milliseconds at worst. */
+    /** The maximum number of (slot, domain) pairs that one search evaluates, which takes a few milliseconds. */
     static final int STEPS_MAX = 300_000;
 
-    /** Domains that a search takes, beside those that are in use already. */
+    /** The maximum number of domains that a search considers, in addition to those already in use. */
     static final int DOMAINS_MAX = 128;
 
     private static final int FREE = -1;
 
     private final int slots;
-    private final int width; // slots of a write set
-    private final int sets; // write sets: one if every slot belongs to all, else one for each slot to begin at
-    private final int[] rank; // by domain: which is preferred when nothing else tells
-    private final int[] room; // by domain: bookies that are left
-    private final int[] used; // by domain: slots given to it
-    private final int[] placed; // by slot
-    private final int[] distinct; // by write set: domains in it
-    private final int[] open; // by write set: free slots in it
-    private final int[] cap; // by write set: domains it could span for itself; 0 if it has no free slot
-    private final int[] need; // by write set, in the present attempt
-    private final int[][] members; // by write set and domain: its slots there
-    private final long reachable; // domains of all write sets added up, at most
+    // The number of slots in a write set.
+    private final int width;
+    // The number of distinct write sets: 1 if a write set is the whole ensemble, otherwise one per starting slot.
+    private final int sets;
+    // The tie-breaking preference of each domain; lower is better.
+    private final int[] rank;
+    // The number of unused bookies in each domain.
+    private final int[] room;
+    // The number of slots that the search has assigned to each domain.
+    private final int[] used;
+    // The domain of each slot, or FREE.
+    private final int[] placed;
+    // The number of distinct domains in each write set.
+    private final int[] distinct;
+    // The number of free slots in each write set.
+    private final int[] open;
+    // The most domains that each write set could span on its own, or 0 if it has no free slot.
+    private final int[] cap;
+    // The number of domains that each write set must span in the current attempt.
+    private final int[] need;
+    // The number of slots per write set and domain.
+    private final int[][] members;
+    // An upper bound on the sum of the spreads of all write sets.
+    private final long reachable;
     private int stepsLeft = STEPS_MAX;
-    private int attemptEnd; // what must be left when the present attempt gives up
+    // The current attempt gives up when stepsLeft falls to this value.
+    private int attemptEnd;
     private boolean roomFirst;
 
     /**
-     * @param width slots of a write set, at most as many as {@code fixed} has
-     * @param fixed domain of each slot, −1 for a free one
-     * @param room bookies that can be placed, by domain
-     * @param order all domains, preferred ones first
+     * Creates a search.
+     *
+     * @param width the number of slots in a write set, at most {@code fixed.length}
+     * @param fixed the domain of each slot, or -1 for a free slot
+     * @param available the number of eligible bookies in each domain
+     * @param order all domains, in order of preference
      */
     SpreadSearch(int width, int[] fixed, int[] room, int[] order) {
         this.slots = fixed.length;
@@ -83,8 +99,9 @@ final class SpreadSearch {
     }
 
     /**
-     * The domain of each slot in the best arrangement, or null if there is none in which each write set with a free slot spans at least {@code floors} of its
-     * number; write sets are numbered by the slot they begin at.
+     * Returns the domain of each slot in the best assignment, or null if no assignment meets the minimums.
+     *
+     * @param floors the minimum spread of each write set that has a free slot, indexed by the write set's first slot
      */
     int @Nullable [] best(int[] floors) {
         for (int set = 0; set < sets; set++) {
@@ -93,7 +110,8 @@ final class SpreadSearch {
             }
         }
         for (int goal = Arrays.stream(cap).max().orElse(0); goal >= 0; goal--) {
-            boolean last = true; // no lower goal would be allowed, or differ
+            // Whether this is the last goal to try, because a lower one would be disallowed or make no difference.
+            boolean last = true;
             long sum = 0;
             for (int set = 0; set < sets; set++) {
                 int wanted = Math.min(goal, cap[set]);
@@ -116,12 +134,16 @@ final class SpreadSearch {
         return null;
     }
 
-    /** An upper bound of the domains of all write sets together: the n-th use of a domain is new only to sets that none of the others belongs to. */
+    /**
+     * Computes an upper bound on the sum of the spreads of all write sets. Each further use of a domain only adds to
+     * the write sets that do not contain that domain yet.
+     */
     private long reachable() {
         if (sets == 1) {
             return slots;
         }
-        int whole = slots / width; // uses of a domain that can do without a common set
+        // How often a domain can be used without appearing twice in any write set.
+        int whole = slots / width;
         long full = 0;
         int part = 0;
         for (int domain = 0; domain < room.length; domain++) {
@@ -151,7 +173,8 @@ final class SpreadSearch {
         if (slot == slots) {
             return true;
         }
-        long[] tries = new long[room.length]; // what speaks for a domain in the high bits, the domain in the low ones
+        // The sort keys, which have the domain number in their low 16 bits.
+        long[] tries = new long[room.length];
         int count = 0;
         for (int domain = 0; domain < room.length; domain++) {
             if (room[domain] > 0) {
@@ -176,7 +199,10 @@ final class SpreadSearch {
         return false;
     }
 
-    /** Sorts first what is new to most write sets, then what was used least (or has most room), then by rank. */
+    /**
+     * Returns the sort key of a domain for a slot. Domains that are new to the most write sets come first, then the
+     * least used (or those with the most unused bookies), then the best ranked.
+     */
     private long key(int slot, int domain) {
         int stale = 0;
         for (int i = 0; i < sets(slot); i++) {
@@ -188,7 +214,7 @@ final class SpreadSearch {
         return (long) stale << 48 | second << 32 | (long) rank[domain] << 16 | domain;
     }
 
-    /** Gives {@code slot} to {@code domain}, or takes it back if {@code by} is −1. */
+    /** Assigns {@code slot} to {@code domain} if {@code delta} is 1, or undoes that if it is -1. */
     private void put(int slot, int domain, int by) {
         for (int i = 0; i < sets(slot); i++) {
             int set = set(slot, i);
@@ -203,7 +229,7 @@ final class SpreadSearch {
         used[domain] += by;
     }
 
-    /** Whether the write sets of {@code slot} can still come to what they need. */
+    /** Returns whether the write sets that contain {@code slot} can still reach their required spread. */
     private boolean possible(int slot) {
         for (int i = 0; i < sets(slot); i++) {
             int set = set(slot, i);

@@ -11,21 +11,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Where each bookie stands, by the labels of its present registration. Immutable.
+ * The racks and zones of the bookies, taken from the labels of their registrations. Immutable.
  *
- * <p>A bookie that is off the register keeps the place it had, since it may still be a member of an ensemble; once it returns it is where it says it is now.
+ * <p>An unregistered bookie keeps its last labels, because it may still be a member of an ensemble. When it registers
+ * again, its new labels apply.
  *
- * @param present labels of the bookies that are registered
- * @param departed last labels of at most {@link #DEPARTED_MAX} bookies that were registered before
+ * @param present the labels of the registered bookies
+ * @param departed the last labels of up to {@link #DEPARTED_MAX} bookies that are no longer registered
  * @hidden
  */
 @Internal
 public record Topology(SortedMap<BookieId, Labels> present, SortedMap<BookieId, Labels> departed) {
 
-    /** Departed bookies that are remembered; of more than that some count as standing alone. */
+    /** The maximum number of unregistered bookies whose labels are kept. Any others count as unlabeled. */
     static final int DEPARTED_MAX = 1024;
 
-    /** Nobody says where they stand. */
+    /** The topology without any labels. */
     public static final Topology UNKNOWN = new Topology(Collections.emptySortedMap(), Collections.emptySortedMap());
 
     public Topology {
@@ -33,12 +34,12 @@ public record Topology(SortedMap<BookieId, Labels> present, SortedMap<BookieId, 
         departed = Collections.unmodifiableSortedMap(new TreeMap<>(departed));
     }
 
-    /** Registered bookies with their labels. */
+    /** Creates a topology from the labels of registered bookies. */
     public static Topology of(Map<BookieId, Labels> present) {
         return new Topology(new TreeMap<>(present), Collections.emptySortedMap());
     }
 
-    /** The topology once the register says {@code members}. */
+    /** Returns the topology for the new registry content {@code members}. */
     public Topology after(Membership members) {
         SortedMap<BookieId, Labels> now = new TreeMap<>();
         for (RegisteredBookie bookie : members.readOnly().values()) {
@@ -57,18 +58,18 @@ public record Topology(SortedMap<BookieId, Labels> present, SortedMap<BookieId, 
         return new Topology(now, gone);
     }
 
-    /** The labels of {@code bookie}, or none. */
+    /** Returns the labels of {@code bookie}, which are empty if it is unknown. */
     public Labels labels(BookieId bookie) {
         Labels labels = present.get(bookie);
         return labels != null ? labels : departed.getOrDefault(bookie, Labels.NONE);
     }
 
-    /** The domain {@code bookie} stands in, in words. */
+    /** Returns the readable name of the failure domain that contains {@code bookie}. */
     public String domain(BookieId bookie, FailureDomain kind) {
         return kind.of(bookie, labels(bookie));
     }
 
-    /** How many new fragments {@code bookie} should get compared with others. */
+    /** Returns the relative share of new fragments that {@code bookie} should receive. */
     int weight(BookieId bookie) {
         return labels(bookie).weight(1);
     }

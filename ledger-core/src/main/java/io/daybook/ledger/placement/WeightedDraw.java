@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Draws without putting back, each time with a chance in proportion to weight; what weighs nothing comes last, in any order. Every draw is one number and one
- * walk over what is left, whatever the weights are.
+ * Weighted random sampling without replacement. Items with weight 0 are drawn last, in random order. Each draw consumes
+ * one random number and scans the remaining items once, whatever the weights are.
  */
 final class WeightedDraw<T> {
     private final Entropy entropy;
-    private final ToLongFunction<T> weights; // 0 or more, the same at each call
+    // Must return 0 or more, and the same value on every call for an item.
+    private final ToLongFunction<T> weights;
     private final List<T> left;
     private long total;
 
@@ -28,7 +29,7 @@ final class WeightedDraw<T> {
         return left.isEmpty();
     }
 
-    /** Takes one of those that are left, of which there must be one. */
+    /** Removes and returns one of the remaining items, of which there must be at least one. */
     T draw() {
         boolean weighed = total > 0;
         long at = Long.remainderUnsigned(entropy.nextLong() >>> 1, weighed ? total : left.size());
@@ -42,12 +43,13 @@ final class WeightedDraw<T> {
         T drawn = left.get(index);
         total -= weights.applyAsLong(drawn);
         int last = left.size() - 1;
-        left.set(index, left.get(last)); // order does not matter
+        // The order of the remaining items does not matter.
+        left.set(index, left.get(last));
         left.remove(last);
         return drawn;
     }
 
-    /** Takes all that are left. */
+    /** Draws all remaining items, and returns them in the order drawn. */
     List<T> drawAll() {
         List<T> order = new ArrayList<>(left.size());
         while (!left.isEmpty()) {

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * For repairs, which do not know how the writer of a ledger chose: spreads copies over zones where bookies stand in several, else over racks. So neither choice is undone,
- * and where nobody says where bookies stand any one will do.
+ * The placement policy of repairs, which do not know the policy of a ledger's writer. It spreads replicas over zones if
+ * the bookies are in several zones, and otherwise over racks. This preserves the spread of either policy. Without
+ * labels, it chooses at random.
  */
 public final class WidestPlacement implements PlacementPolicy {
     private final PlacementPolicy zones;
@@ -20,7 +21,7 @@ public final class WidestPlacement implements PlacementPolicy {
         this.racks = new SpreadPlacement(FailureDomain.RACK, SpreadPlacement.Strictness.PREFER, 1, entropy);
     }
 
-    /** What copies are spread over, as bookies stand now. */
+    /** Returns the kind of failure domain that this policy uses for the given bookies. */
     public static FailureDomain domain(Candidates candidates) {
         long zones = candidates.writable().stream()
                 .map(bookie -> candidates.topology().labels(bookie).get(Labels.ZONE))

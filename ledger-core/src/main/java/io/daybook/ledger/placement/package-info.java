@@ -1,11 +1,12 @@
 /**
- * Which bookies a fragment lies on: {@link io.daybook.ledger.placement.PlacementPolicy} chooses. {@link io.daybook.ledger.placement.RandomPlacement} knows no
- * topology; {@link io.daybook.ledger.placement.SpreadPlacement} spreads write sets over the racks or zones of a {@link
- * io.daybook.ledger.placement.Topology}, and {@code SpreadSearch} is how. {@link
- * io.daybook.ledger.placement.Quarantine} remembers who failed lately.
+ * Ensemble placement. A {@link io.daybook.ledger.placement.PlacementPolicy} chooses the bookies of a fragment.
+ * {@link io.daybook.ledger.placement.RandomPlacement} ignores the topology, and
+ * {@link io.daybook.ledger.placement.SpreadPlacement} spreads write sets over the racks or zones of a
+ * {@link io.daybook.ledger.placement.Topology}, using {@code SpreadSearch}.
+ * {@link io.daybook.ledger.placement.Quarantine} tracks the bookies that failed recently.
  *
- * <p>Pure choices from a {@link io.daybook.ledger.placement.Candidates} snapshot: nothing here asks the metadata store or opens
- * a connection. Every bookie that is left out has a reason in words, so that a refusal can be understood.
+ * <p>Policies work on a {@link io.daybook.ledger.placement.Candidates} snapshot and perform no I/O. They give a
+ * readable reason for every bookie that they exclude, so that an error message can explain a failed placement.
  */
 @NullMarked
 package io.daybook.ledger.placement;

@@ -4,24 +4,26 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of each entry of a group, in order, as runs of equal answers: most groups are one run. A run may be open: of its entries another
- * answer tells. Immutable.
+ * The per-entry results of a group add, run-length encoded. Most groups have a single run. A run with a null status is
+ * <i>deferred</i>: another response reports its entries. Immutable.
  */
 public final class AddOutcomes {
-    private final @Nullable Status[] statuses; // of each run
-    private final int[] ends; // index after the last entry of each run
+    // The status of each run.
+    private final @Nullable Status[] statuses;
+    // The exclusive end index of each run.
+    private final int[] ends;
 
     private AddOutcomes(@Nullable Status[] statuses, int[] ends) {
         this.statuses = statuses;
         this.ends = ends;
     }
 
-    /** The same for all {@code count} entries. */
+    /** Returns outcomes in which all {@code count} entries have the same status. */
     public static AddOutcomes all(Status status, int count) {
         return new AddOutcomes(new Status[] {status}, new int[] {count});
     }
 
-    /** One for each entry, null for an open one; at least one. */
+    /** Encodes one status per entry, where null means deferred. The array must not be empty. */
     public static AddOutcomes of(@Nullable Status[] each) {
         int runs = 1;
         for (int i = 1; i < each.length; i++) {
@@ -38,17 +40,17 @@ public final class AddOutcomes {
         return new AddOutcomes(statuses, ends);
     }
 
-    /** Runs as they came: {@code ends} is increasing. Both arrays are given away. */
+    /** Wraps decoded runs, and takes ownership of both arrays. {@code ends} must be increasing. */
     static AddOutcomes ofRuns(@Nullable Status[] statuses, int[] ends) {
         return new AddOutcomes(statuses, ends);
     }
 
-    /** Entries of the group, the open ones included. */
+    /** Returns the number of entries in the group, including the deferred ones. */
     public int count() {
         return ends[ends.length - 1];
     }
 
-    /** Entries told of: those in no open run. */
+    /** Returns the number of entries that have a status. */
     public int told() {
         int told = 0;
         for (int run = 0; run < ends.length; run++) {
@@ -61,12 +63,12 @@ public final class AddOutcomes {
         return ends.length;
     }
 
-    /** The answer to the entries of a run, null if it is open. */
+    /** Returns the status of a run's entries, or null if the run is deferred. */
     public @Nullable Status status(int run) {
         return statuses[run];
     }
 
-    /** Index after the last entry of a run; the next one begins there, the first at 0. */
+    /** Returns the exclusive end index of a run. The next run starts there, and the first starts at 0. */
     public int end(int run) {
         return ends[run];
     }

@@ -6,17 +6,19 @@ import java.util.function.LongBinaryOperator;
 import java.util.function.LongConsumer;
 
 /**
- * Which entries of a ledger a bookie has, in the form of the entry-list answer: groups of runs of equal size at equal distance. Immutable.
- * Format: docs/formats/wire.md.
+ * The set of a ledger's entries that a bookie has, in the encoding of the list-entries response. Consecutive ids form
+ * runs, and equally long runs at equal distances form a group. Immutable. The format is described in
+ * docs/formats/wire.md.
  */
 public final class AvailabilityOfEntries {
     private static final int HEADER_SIZE = 64;
     private static final int GROUP_SIZE = 24;
 
-    /** No entry at all. */
+    /** The empty set. */
     public static final AvailabilityOfEntries NONE = new AvailabilityOfEntries(ByteBuffer.allocate(0), 0);
 
-    private final ByteBuffer groups; // firstStart, lastStart, size, period of each, ascending
+    // The firstStart, lastStart, size and period of each group, in ascending order.
+    private final ByteBuffer groups;
     private final int count;
 
     private AvailabilityOfEntries(ByteBuffer groups, int count) {
@@ -24,7 +26,11 @@ public final class AvailabilityOfEntries {
         this.count = count;
     }
 
-    /** Reads the encoded form; MalformedFrameException if it is not one. Keeps {@code encoded}. */
+    /**
+     * Decodes a set. The result keeps a reference to {@code encoded}.
+     *
+     * @throws MalformedFrameException if the encoding is invalid
+     */
     public static AvailabilityOfEntries decode(byte[] encoded) {
         ByteBuffer in = ByteBuffer.wrap(encoded).asReadOnlyBuffer();
         if (encoded.length < HEADER_SIZE) {
@@ -64,7 +70,7 @@ public final class AvailabilityOfEntries {
         }
     }
 
-    /** Whether {@code entryId} is there. */
+    /** Returns whether the set contains {@code entryId}. */
     public boolean contains(long entryId) {
         int group = groupAt(entryId);
         if (group < 0 || entryId - lastStart(group) >= size(group)) {
@@ -74,7 +80,7 @@ public final class AvailabilityOfEntries {
         return (lastStart(group) == firstStart(group) ? offset : offset % period(group)) < size(group);
     }
 
-    /** The last group that begins at {@code entryId} or before; −1 if there is none. */
+    /** Returns the last group that starts at or before {@code entryId}, or -1 if there is none. */
     private int groupAt(long entryId) {
         int low = 0;
         int high = count - 1;
@@ -90,10 +96,12 @@ public final class AvailabilityOfEntries {
     }
 
     /**
-     * How many of some entries are there. Takes a step for each run, not for each entry.
+     * Counts the entries of interest in a range that are in this set. The cost is proportional to the number of runs,
+     * not entries.
      *
-     * @param end the entry after the last that is asked for
-     * @param wanted how many are asked for from one entry up to another, without the latter
+     * @param first the first entry id of the range
+     * @param end the exclusive end of the range
+     * @param wanted returns the number of entries of interest between an inclusive start and an exclusive end
      */
     public long count(long first, long end, LongBinaryOperator wanted) {
         long total = 0;
@@ -110,7 +118,7 @@ public final class AvailabilityOfEntries {
         return total;
     }
 
-    /** How many entries are there. */
+    /** Returns the number of entries. */
     public long size() {
         long total = 0;
         for (int i = 0; i < count; i++) {
@@ -119,7 +127,7 @@ public final class AvailabilityOfEntries {
         return total;
     }
 
-    /** Names all entries in ascending order. */
+    /** Passes all entry ids to {@code each} in ascending order. */
     public void forEach(LongConsumer each) {
         for (int i = 0; i < count; i++) {
             long runs = runs(i);
@@ -153,26 +161,33 @@ public final class AvailabilityOfEntries {
         return groups.getInt(group * GROUP_SIZE + 20);
     }
 
-    /** Collects entry ids in ascending order (a repeated id is harmless) and encodes them. */
+    /** Encodes entry ids that are added in ascending order. Repeating the last id has no effect. */
     public static final class Encoder {
         private final boolean grouping;
         private byte[] out = new byte[HEADER_SIZE + GROUP_SIZE];
         private int count;
 
-        private long first; // of the group being collected
+        // This and the next three fields describe the current group.
+        private long first;
         private long last;
         private int size;
         private int period;
 
-        private long runStart = -1; // of the run being collected, −1 before the first entry
+        // The start of the current run, or -1 before the first entry.
+        private long runStart = -1;
         private int runSize;
 
-        /** @param grouping whether equal runs at equal distances share a group; stock bookies never do this but understand it */
+        /**
+         * Creates an encoder.
+         *
+         * @param grouping whether equal runs at equal distances share a group; Apache BookKeeper can decode such groups
+         *     but never produces them
+         */
         public Encoder(boolean grouping) {
             this.grouping = grouping;
         }
 
-        /** Adds one entry, 0 or more and not below those added before. */
+        /** Adds an entry id, which must be 0 or more and not below any id added before. */
         public void add(long entryId) {
             long next = runStart + runSize;
             if (runStart < 0 && entryId >= 0) {
@@ -189,7 +204,7 @@ public final class AvailabilityOfEntries {
             }
         }
 
-        /** The encoded form of all that was added; nothing may be added afterwards. */
+        /** Returns the encoded set. No entry may be added afterwards. */
         public byte[] encode() {
             if (runStart >= 0) {
                 endRun();

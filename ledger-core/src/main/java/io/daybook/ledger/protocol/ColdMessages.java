@@ -28,13 +28,17 @@ import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The v3 messages as protobuf-java sees them: all requests and responses from the generated classes, and the cold ones to them. Hot
- * messages come here only in an unusual form, such as a sub-message in two parts.
+ * The slow path of the v3 codec, which uses the generated protobuf classes. It can decode every request and response,
+ * and encodes the infrequent ("cold") ones. Frequent messages are decoded here only if they have an unusual layout,
+ * such as a sub-message that is split into two parts.
  */
 final class ColdMessages {
     private ColdMessages() {}
 
-    /** Parses without keeping unknown fields, so that a message is never much larger than its bytes. Borrows. */
+    /**
+     * Parses a message and discards its unknown fields, so that it never takes much more memory than its encoding.
+     * Borrows {@code bytes}.
+     */
     static <M extends Message> M parse(Parser<M> parser, ByteBuf bytes) throws InvalidProtocolBufferException {
         CodedInputStream in = bytes.hasArray()
                 ? CodedInputStream.newInstance(
@@ -50,9 +54,9 @@ final class ColdMessages {
                 .build();
     }
 
-    // ---- to values
+    // ---- decoding
 
-    /** The request in {@code frame}, whatever it asks. Borrows. */
+    /** Decodes a request of any operation. Borrows {@code frame}. */
     static Request decodeRequest(ByteBuf frame) {
         try {
             return request(parse(io.daybook.ledger.protocol.proto.Request.parser(), frame));
@@ -79,7 +83,7 @@ final class ColdMessages {
                 && operation != Operation.BATCH_READ;
     }
 
-    /** The request, null if its sub-message is missing or the operation has none. */
+    /** Converts the request, or returns null if its sub-message is missing or its operation is not supported. */
     private static @Nullable Request knownRequest(
             Tag tag, Operation operation, io.daybook.ledger.protocol.proto.Request in) {
         switch (operation) {
@@ -128,7 +132,7 @@ final class ColdMessages {
                 return in.hasStartTLSRequest() ? new Request.StartTls(tag) : null;
             }
             case AUTH -> {
-                // Without a sub-message it names no plugin, and is answered as one that names a plugin nobody has.
+                // A missing sub-message gives an empty plugin name, which is then rejected like any unknown plugin.
                 AuthMessage m = in.getAuthRequest();
                 return new Request.Auth(
                         tag, m.getAuthPluginName(), m.getPayload().toByteArray());
@@ -200,7 +204,7 @@ final class ColdMessages {
                 (m.getWriteFlags() & 1) != 0);
     }
 
-    /** The response in {@code frame}, whatever it answers. Borrows. */
+    /** Decodes a response of any operation. Borrows {@code frame}. */
     static Response decodeResponse(ByteBuf frame) {
         try {
             return response(parse(io.daybook.ledger.protocol.proto.Response.parser(), frame));
@@ -294,9 +298,13 @@ final class ColdMessages {
         return new Response.Plain(tag, operation, outer);
     }
 
-    // ---- from values
+    // ---- encoding
 
-    /** A request that is not hot; IllegalArgumentException if it does not exist in v3. */
+    /**
+     * Converts an infrequent request to protobuf.
+     *
+     * @throws IllegalArgumentException if the request does not exist in v3
+     */
     static Message message(Request request) {
         var out = io.daybook.ledger.protocol.proto.Request.newBuilder()
                 .setHeader(header(request.tag(), request.operation(), true));
@@ -318,13 +326,18 @@ final class ColdMessages {
             return out.setStartTLSRequest(StartTLSRequest.getDefaultInstance()).build();
         }
         if (request instanceof Request.Refused) {
-            return out.build(); // a header alone: what a bookie refuses
+            // A header without a sub-message, which a bookie will refuse.
+            return out.build();
         }
         request.release();
-        throw new IllegalArgumentException("a request " + request.operation() + " of this kind does not exist in v3");
+        throw new IllegalArgumentException("this kind of " + request.operation() + " request does not exist in v3");
     }
 
-    /** A response that is not hot; IllegalArgumentException if it does not exist in v3. */
+    /**
+     * Converts an infrequent response to protobuf.
+     *
+     * @throws IllegalArgumentException if the response does not exist in v3
+     */
     static Message message(Response response) {
         var out = io.daybook.ledger.protocol.proto.Response.newBuilder()
                 .setHeader(header(response.tag(), response.operation(), response instanceof Response.Plain))
@@ -359,7 +372,7 @@ final class ColdMessages {
         }
         response.release();
         throw new IllegalArgumentException(
-                "an answer to " + response.operation() + " of this kind does not exist in v3");
+                "this kind of " + response.operation() + " response does not exist in v3");
     }
 
     private static BKPacketHeader header(Tag tag, Operation operation, boolean withPriority) {

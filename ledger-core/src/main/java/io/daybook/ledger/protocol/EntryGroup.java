@@ -3,30 +3,32 @@ package io.daybook.ledger.protocol;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Packaged entries one after the other, each behind its length (u32, big-endian): what a group add carries. Walks over them by narrowing the buffer
- * to one entry at a time, so that nothing is made per entry.
+ * A cursor over the body of a group add: a sequence of encoded entries, each prefixed with its length (u32,
+ * big-endian). It narrows the buffer's indices to one entry at a time, so it allocates nothing per entry.
  *
- * <p>Borrows the buffer, and until {@link #rewind} leaves its indices at the current entry. Every length is checked against what is there.
+ * <p>The cursor borrows the buffer, whose indices stay at the current entry until {@link #rewind}. Every length is
+ * checked against the available bytes.
  */
 public final class EntryGroup {
-    /** Bytes before each entry. */
+    /** The size of the length prefix. */
     public static final int LENGTH_SIZE = 4;
 
-    /** Most entries of one group; a bookie refuses more. */
+    /** The maximum number of entries in a group. A bookie rejects larger groups. */
     public static final int ENTRIES_MAX = 1024;
 
     private final ByteBuf group;
     private final int from;
     private final int to;
-    private final boolean single; // one entry, without a length
+    // Whether the buffer is a single entry without a length prefix.
+    private final boolean single;
     private int next;
 
-    /** A walk that begins before the first entry. */
+    /** Creates a cursor that is positioned before the first entry. */
     public EntryGroup(ByteBuf group) {
         this(group, false);
     }
 
-    /** A walk over one entry that stands by itself, without a length before it. */
+    /** Creates a cursor over a single entry that has no length prefix. */
     public static EntryGroup ofOne(ByteBuf entry) {
         return new EntryGroup(entry, true);
     }
@@ -40,9 +42,9 @@ public final class EntryGroup {
     }
 
     /**
-     * Narrows the buffer to the next entry; false at the end.
+     * Narrows the buffer to the next entry, or returns false at the end.
      *
-     * @throws MalformedFrameException if no whole entry stands there
+     * @throws MalformedFrameException if the next entry is truncated
      */
     public boolean next() {
         if (next == to) {
@@ -55,7 +57,7 @@ public final class EntryGroup {
         int length = to - next < LENGTH_SIZE ? -1 : group.getInt(next);
         if (length < 0 || length > to - next - LENGTH_SIZE) {
             group.setIndex(from, to);
-            throw new MalformedFrameException("no whole entry stands in a group where one should");
+            throw new MalformedFrameException("a group add contains a truncated entry");
         }
         int body = next + LENGTH_SIZE;
         next = body + length;
@@ -63,23 +65,26 @@ public final class EntryGroup {
         return true;
     }
 
-    /** The ledger of the first entry of {@code group}, which is borrowed; −1 if it has none. */
+    /** Returns the ledger id of the first entry, or -1 if the group is too short to have one. Borrows {@code group}. */
     public static long firstLedger(ByteBuf group) {
         return group.readableBytes() < LENGTH_SIZE + Long.BYTES ? -1 : group.getLong(group.readerIndex() + LENGTH_SIZE);
     }
 
-    /** Index of the length of the entry after the current one: where a group of the rest would begin. */
+    /** Returns the buffer index of the next entry's length prefix, which is where the rest of the group starts. */
     public int end() {
         return next;
     }
 
-    /** Begins anew; the buffer has its indices back. */
+    /** Moves back before the first entry, and restores the buffer's indices. */
     public void rewind() {
         group.setIndex(from, to);
         next = from;
     }
 
-    /** Whether {@code group}, which is borrowed, is {@code count} whole entries of {@code sizeMin} bytes or more each. */
+    /**
+     * Returns whether {@code group} consists of exactly {@code count} complete entries of at least {@code sizeMin}
+     * bytes each. Borrows the buffer.
+     */
     public static boolean wellFormed(ByteBuf group, int count, int sizeMin) {
         int at = group.readerIndex();
         int to = group.writerIndex();

@@ -4,11 +4,14 @@ import io.daybook.base.seam.Conn;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 
-/** Sends messages in the wire format of their tag, with payloads by reference instead of copied into the frame. */
+/**
+ * Encodes messages in the protocol version of their tag and sends them. Entry payloads are sent by reference instead of
+ * being copied into the frame.
+ */
 public final class Frames {
     private Frames() {}
 
-    /** Encodes {@code request} for v3 or v2, whichever its tag says, and sends it. Takes it over. Only on the connection's loop. */
+    /** Encodes and sends a request, and takes ownership of it. Must be called on the connection's loop. */
     public static void send(Conn conn, Request request, ByteBufAllocator allocator) {
         Tag tag = request.tag();
         if (request instanceof Request.Add m) {
@@ -32,7 +35,7 @@ public final class Frames {
         }
     }
 
-    /** Encodes {@code response} for v3 or v2, whichever its tag says, and sends it. Takes it over. Only on the connection's loop. */
+    /** Encodes and sends a response, and takes ownership of it. Must be called on the connection's loop. */
     public static void send(Conn conn, Response response, ByteBufAllocator allocator) {
         Tag tag = response.tag();
         if (response instanceof Response.Read m && m.body() != null && (tag.v3() || m.status() == Status.OK)) {

@@ -5,22 +5,28 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of group adds, Daybook's own operation 1001 of v3. Layout and worked example: docs/formats/wire.md. */
+/**
+ * The codec of group adds, which are Daybook's extension to v3 with operation number 1001. The layout and an example
+ * are in docs/formats/wire.md.
+ */
 final class GroupWire {
-    /** Number of the sub-message in requests and responses. */
+    /** The field number of the sub-message in requests and responses. */
     static final int FIELD = 1001;
 
-    /** In the place of a status: another answer tells. */
+    /** A status code that means that another response reports these entries. */
     private static final int OPEN = 1;
 
     private GroupWire() {}
 
-    /** The request up to its entries, {@code size} bytes that follow as they are. Borrows {@code m}. */
+    /**
+     * Encodes the part of a request that precedes its entries. The caller sends the entries unchanged after it. Borrows
+     * {@code m}.
+     */
     static ByteBuf encodeHead(Request.GroupAdd m, ByteBufAllocator allocator) {
         return head(m, 0, allocator);
     }
 
-    /** All of the request. Takes {@code m} over. */
+    /** Encodes a whole request, and takes ownership of {@code m}. */
     static ByteBuf encode(Request.GroupAdd m, ByteBufAllocator allocator) {
         ByteBuf entries = m.entries();
         ByteBuf out = head(m, entries.readableBytes(), allocator);
@@ -35,7 +41,8 @@ final class GroupWire {
         ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, sub, sub - size + room, allocator);
         ProtoOut.bytes(out, 1, m.masterKey());
         ProtoOut.number(out, 2, m.count());
-        ProtoOut.bytesHead(out, 3, size); // last, so that the entries can follow
+        // This field is last, so that the entries can follow without being copied.
+        ProtoOut.bytesHead(out, 3, size);
         return out;
     }
 
@@ -68,9 +75,13 @@ final class GroupWire {
         return number == OPEN ? null : number == Status.OK.v3() ? Status.OK : Status.ofV3(number);
     }
 
-    /** The outcomes that {@code cursor} stands before: pairs of numbers, as many as there are bytes for. */
+    /**
+     * Decodes {@code size} bytes of outcomes at {@code cursor}. Each run is a pair of varints: its length and its
+     * status.
+     */
     static AddOutcomes outcomes(ProtoCursor cursor, int size) {
-        int runsMax = Math.min(size / 2, EntryGroup.ENTRIES_MAX); // a pair takes two bytes or more
+        // A pair takes at least two bytes.
+        int runsMax = Math.min(size / 2, EntryGroup.ENTRIES_MAX);
         @Nullable Status[] statuses = new @Nullable Status[runsMax];
         int[] ends = new int[runsMax];
         int runs = 0;
@@ -79,7 +90,7 @@ final class GroupWire {
             long count = cursor.varint();
             int number = (int) cursor.varint();
             if (count < 1 || count > EntryGroup.ENTRIES_MAX - end) {
-                throw new MalformedFrameException("a group answer tells of %d entries; a group has at most %d"
+                throw new MalformedFrameException("a group add response reports %d entries; a group has at most %d"
                         .formatted(count, EntryGroup.ENTRIES_MAX));
             }
             end += (int) count;
@@ -87,7 +98,7 @@ final class GroupWire {
             statuses[runs++] = status(number);
         }
         if (runs == 0) {
-            throw new MalformedFrameException("a group answer tells of no entry");
+            throw new MalformedFrameException("a group add response reports no entries");
         }
         return AddOutcomes.ofRuns(Arrays.copyOf(statuses, runs), Arrays.copyOf(ends, runs));
     }

@@ -5,7 +5,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads master keys from frames without a new array per frame: the few keys of a connection come again and again. Belongs to one connection.
+ * A small cache that reads master keys from frames without allocating an array per frame. A connection typically
+ * repeats a few keys. One instance serves one connection.
  */
 final class KeyCache {
     static final int KEY_SIZE = 20;
@@ -13,7 +14,10 @@ final class KeyCache {
     private final byte[] @Nullable [] slots = new byte[16] @Nullable [];
     private final byte[] scratch = new byte[KEY_SIZE];
 
-    /** The {@code length} bytes at {@code index}, not to be changed by anybody. Borrows {@code frame}. */
+    /**
+     * Returns the {@code length} bytes at {@code index}. The array is shared and must not be modified. Borrows
+     * {@code frame}.
+     */
     byte[] read(ByteBuf frame, int index, int length) {
         if (length != KEY_SIZE) {
             byte[] odd = new byte[length];

@@ -3,7 +3,10 @@ package io.daybook.ledger.protocol;
 import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 
-/** A frame that cannot be read; its connection is to be closed without an answer. Has no stack trace: peers can cause many. */
+/**
+ * A frame could not be decoded, so its connection must be closed without a response. This exception has no stack trace,
+ * because a peer can cause many of them.
+ */
 public final class MalformedFrameException extends DaybookException {
     private static final long serialVersionUID = 1;
 
@@ -12,7 +15,8 @@ public final class MalformedFrameException extends DaybookException {
     }
 
     @Override
-    @SuppressWarnings("UnsynchronizedOverridesSynchronized") // does nothing
+    // The override accesses no state.
+    @SuppressWarnings("UnsynchronizedOverridesSynchronized")
     public Throwable fillInStackTrace() {
         return this;
     }

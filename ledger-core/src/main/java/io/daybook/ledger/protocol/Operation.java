@@ -2,7 +2,10 @@ package io.daybook.ledger.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a request asks for; numbers of both wire formats, −1 where a format lacks the operation. From 1000 on they are Daybook's own. */
+/**
+ * The operation of a request, with its number in each protocol version. The number is -1 if a version lacks the
+ * operation. Numbers from 1000 on are Daybook's extensions.
+ */
 public enum Operation {
     READ(1, 2),
     ADD(2, 1),
@@ -21,7 +24,10 @@ public enum Operation {
 
     private static final int STOCK_MAX = 12;
 
-    /** The constants stand in the order of their v3 numbers, from 1 to {@link #STOCK_MAX}, then Daybook's. */
+    /**
+     * Relies on the constants being declared in the order of their v3 numbers, from 1 to {@link #STOCK_MAX}, followed
+     * by the extensions.
+     */
     private static final Operation[] BY_V3 = values();
 
     private final int v3;
@@ -32,17 +38,17 @@ public enum Operation {
         this.v2 = v2;
     }
 
-    /** The OperationType number of v3. */
+    /** Returns the {@code OperationType} number in v3. */
     public int v3() {
         return v3;
     }
 
-    /** The opcode of v2. */
+    /** Returns the opcode in v2. */
     public int v2() {
         return v2;
     }
 
-    /** The operation with this OperationType number, null if there is none. */
+    /** Returns the operation with this {@code OperationType} number, or null if there is none. */
     static @Nullable Operation ofV3(int number) {
         if (number >= 1 && number <= STOCK_MAX) {
             return BY_V3[number - 1];

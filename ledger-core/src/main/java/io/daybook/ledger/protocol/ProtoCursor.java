@@ -4,8 +4,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 /**
- * Walks over the fields of a protobuf message in a frame, accepting exactly what protobuf-java accepts. Borrows the frame and moves no
- * index of it. Every length is checked against what is there before anything is done with it.
+ * A cursor over the fields of a protobuf message in a frame. It accepts exactly the encodings that protobuf-java
+ * accepts, and checks every length against the available bytes before using it. It borrows the frame and does not
+ * change its indices.
  */
 final class ProtoCursor {
     static final int VARINT = 0;
@@ -21,14 +22,14 @@ final class ProtoCursor {
     private int at;
     private int end;
 
-    /** Goes on from {@code from} and ends before {@code to}. */
+    /** Positions the cursor on the bytes from {@code from} (inclusive) to {@code to} (exclusive). */
     void over(ByteBuf frame, int from, int to) {
         this.frame = frame;
         at = from;
         end = to;
     }
 
-    /** Forgets the frame. */
+    /** Drops the reference to the frame. */
     void clear() {
         over(Unpooled.EMPTY_BUFFER, 0, 0);
     }
@@ -37,12 +38,12 @@ final class ProtoCursor {
         return at < end;
     }
 
-    /** Index of the next byte. */
+    /** Returns the index of the next byte. */
     int at() {
         return at;
     }
 
-    /** The next field's number and wire type in one: {@code number << 3 | type}. */
+    /** Reads the tag of the next field, which is {@code number << 3 | wireType}. */
     int tag() {
         int tag = (int) varint();
         if (tag >>> 3 == 0) {
@@ -66,7 +67,10 @@ final class ProtoCursor {
         throw new MalformedFrameException("a v3 frame has a number of more than ten bytes");
     }
 
-    /** The length of a field of bytes, which are known to be there; the cursor stands at the first of them. */
+    /**
+     * Reads the length of a length-delimited field, and checks that so many bytes follow. The cursor is then at the
+     * first of them.
+     */
     int size() {
         int size = (int) varint();
         if (size < 0 || size > end - at) {
@@ -75,12 +79,12 @@ final class ProtoCursor {
         return size;
     }
 
-    /** Goes over {@code count} bytes that are known to be there. */
+    /** Skips {@code count} bytes that are known to be available. */
     void pass(int count) {
         at += count;
     }
 
-    /** Goes over the value of a field that means nothing here. */
+    /** Skips the value of an unknown field. */
     void skip(int tag) {
         skip(tag, 0);
     }

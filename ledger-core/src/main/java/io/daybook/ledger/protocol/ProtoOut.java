@@ -2,11 +2,11 @@ package io.daybook.ledger.protocol;
 
 import io.netty.buffer.ByteBuf;
 
-/** Sizes and bytes of protobuf fields; each size has a writer of the same name. */
+/** Encodes protobuf fields. Each method that computes an encoded size has an overload that writes the field. */
 final class ProtoOut {
     private ProtoOut() {}
 
-    /** Bytes of a field with a number. */
+    /** Returns the encoded size of a varint field. */
     static int number(int field, long value) {
         return varintSize((long) field << 3) + varintSize(value);
     }
@@ -16,7 +16,7 @@ final class ProtoOut {
         varint(out, value);
     }
 
-    /** Bytes of a field of {@code size} bytes or of a sub-message. */
+    /** Returns the encoded size of a bytes or sub-message field with {@code size} bytes of content. */
     static int bytes(int field, int size) {
         return varintSize((long) field << 3) + varintSize(size) + size;
     }
@@ -26,13 +26,13 @@ final class ProtoOut {
         out.writeBytes(value);
     }
 
-    /** Borrows {@code value} and moves none of its indices. */
+    /** Writes a bytes field. Borrows {@code value} and does not change its indices. */
     static void bytes(ByteBuf out, int field, ByteBuf value) {
         bytesHead(out, field, value.readableBytes());
         out.writeBytes(value, value.readerIndex(), value.readableBytes());
     }
 
-    /** What stands before the bytes of a field. */
+    /** Writes the tag and length that precede the content of a bytes field. */
     static void bytesHead(ByteBuf out, int field, int size) {
         varint(out, (long) field << 3 | ProtoCursor.BYTES);
         varint(out, size);

@@ -3,13 +3,15 @@ package io.daybook.ledger.protocol;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Entries one after the other, in the form of an entry log's records: word, ledger, entry id, body, where the word has 1 in its top four bits and
- * the bytes of the body in the others. So a bookie can answer with what it read from its disk, untouched. Walks over them and hands out one at a time.
+ * A cursor over the entries of a strided read response. They are encoded as entry log records, so that a bookie can
+ * send the bytes from its disk unchanged. Each record has a 32-bit header, the ledger id, the entry id and the body.
+ * The header has the value 1 in its top four bits and the body's length in the rest.
  *
- * <p>Borrows the buffer and moves no index of it. Every length is checked against what is there.
+ * <p>The cursor borrows the buffer and does not change its indices. Every length is checked against the available
+ * bytes.
  */
 public final class Records {
-    /** Bytes before the body of a record. */
+    /** The number of bytes that precede the body of a record. */
     public static final int HEADER_BYTES = 20;
 
     private static final int KIND_ENTRY = 1;
@@ -20,13 +22,17 @@ public final class Records {
     private int body;
     private int length;
 
-    /** A walk that begins before the first record. */
+    /** Creates a cursor that is positioned before the first record. */
     public Records(ByteBuf records) {
         this.records = records;
         this.at = records.readerIndex();
     }
 
-    /** Goes to the next record; false at the end. Throws {@link MalformedFrameException} where none stands. */
+    /**
+     * Advances to the next record, or returns false at the end.
+     *
+     * @throws MalformedFrameException if the next record is truncated or is not an entry
+     */
     public boolean next() {
         int left = records.writerIndex() - at;
         if (left == 0) {
@@ -34,7 +40,7 @@ public final class Records {
         }
         int word = left < HEADER_BYTES ? 0 : records.getInt(at);
         if (word >>> 28 != KIND_ENTRY || (word & LENGTH_MASK) > left - HEADER_BYTES) {
-            throw new MalformedFrameException("no whole record stands among the entries of an answer");
+            throw new MalformedFrameException("a strided read response contains a truncated or invalid record");
         }
         length = word & LENGTH_MASK;
         body = at + HEADER_BYTES;
@@ -42,27 +48,29 @@ public final class Records {
         return true;
     }
 
-    /** The ledger that the current record names. */
+    /** Returns the ledger id of the current record. */
     public long ledgerId() {
         return records.getLong(body - 16);
     }
 
-    /** The id that the current record names. */
+    /** Returns the entry id of the current record. */
     public long entryId() {
         return records.getLong(body - 8);
     }
 
-    /** Bytes of the current body. */
+    /** Returns the length of the current body in bytes. */
     public int length() {
         return length;
     }
 
-    /** The current body, which the caller releases; a part of the buffer, which lives until the last part is released. */
+    /**
+     * Returns the current body as a retained slice, which the caller must release. It keeps the whole buffer allocated.
+     */
     public ByteBuf body() {
         return records.retainedSlice(body, length);
     }
 
-    /** Writes what stands before a body of {@code length} bytes. */
+    /** Writes the header of a record whose body has {@code length} bytes. */
     public static void writeHead(ByteBuf out, long ledgerId, long entryId, int length) {
         out.writeInt(KIND_ENTRY << 28 | length).writeLong(ledgerId).writeLong(entryId);
     }

@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client asks of a bookie. A request that holds a buffer owns it: whoever takes the request releases it with {@link
- * #release()} or passes the buffer on. Byte arrays are not to be changed.
+ * A request from a client to a bookie. A request owns its buffers, so its receiver must call {@link #release()} or pass
+ * the buffers on. Its byte arrays must not be modified.
  */
 public sealed interface Request {
 
@@ -13,26 +13,26 @@ public sealed interface Request {
 
     Operation operation();
 
-    /** The ledger it is about, 0 if none. */
+    /** Returns the ledger id, or 0 if the request is not about one ledger. */
     default long ledgerId() {
         return 0;
     }
 
-    /** The same request under another tag; takes this one's buffers over. */
+    /** Returns a copy with a different tag. The copy takes ownership of this request's buffers. */
     Request tagged(Tag tag);
 
-    /** Releases what buffers the request still owns. */
+    /** Releases the request's buffers. */
     default void release() {}
 
     /**
      * Stores one entry.
      *
-     * @param ledgerId as in the request; the bookie goes by {@code body}
-     * @param entryId as in the request; the bookie goes by {@code body}
-     * @param masterKey access key, normally 20 bytes
-     * @param body packaged entry (docs/formats/entry.md)
-     * @param recovery a recovery or replication add: ignores the fence
-     * @param deferredSync may be answered before the sync (v3 only)
+     * @param ledgerId the ledger id in the request's fields; the bookie uses the one in {@code body}
+     * @param entryId the entry id in the request's fields; the bookie uses the one in {@code body}
+     * @param masterKey the ledger's master key, normally 20 bytes
+     * @param body the encoded entry; see docs/formats/entry.md
+     * @param recovery whether this is a recovery or replication add, which a fenced ledger accepts
+     * @param deferredSync whether the bookie may respond before it syncs (v3 only)
      */
     record Add(
             Tag tag,
@@ -60,11 +60,12 @@ public sealed interface Request {
     }
 
     /**
-     * Stores entries, of one ledger or of many; Daybook's own, for bookies that announce it. Each entry is judged by itself, none of them as a recovery add.
+     * Stores several entries of one or more ledgers. This is a Daybook extension, for bookies that advertise it. Each
+     * entry succeeds or fails on its own, and none is a recovery add.
      *
-     * @param masterKey access key of all their ledgers
-     * @param count entries in the group, 1 to {@link EntryGroup#ENTRIES_MAX}
-     * @param entries packaged entries as {@link EntryGroup} has them
+     * @param masterKey the master key of all the ledgers
+     * @param count the number of entries, from 1 to {@link EntryGroup#ENTRIES_MAX}
+     * @param entries the encoded entries, in the layout of {@link EntryGroup}
      */
     record GroupAdd(Tag tag, byte[] masterKey, int count, ByteBuf entries) implements Request {
         @Override
@@ -86,13 +87,13 @@ public sealed interface Request {
     /**
      * Reads one entry.
      *
-     * @param entryId −1 for the last entry the bookie has
+     * @param entryId the entry id, or -1 for the last entry that the bookie has
      * @param fence whether to fence the ledger first
-     * @param masterKey access key of a fencing read; null if absent
-     * @param longPoll whether previousLac is present: a long poll
-     * @param previousLac wait until the bookie's last confirmed id exceeds this
-     * @param timeoutMillis how long to wait; negative if the field is absent
-     * @param piggyback bring entry previousLac + 1 along
+     * @param masterKey the master key of a fencing read, or null
+     * @param longPoll whether this is a long poll, in which case {@code previousLac} is set
+     * @param previousLac the long poll waits until the bookie's LAC exceeds this value
+     * @param timeoutMillis how long the long poll waits; negative if the field is absent
+     * @param piggyback whether the response should include entry {@code previousLac + 1}
      */
     record Read(
             Tag tag,
@@ -115,17 +116,17 @@ public sealed interface Request {
             return new Read(tag, ledgerId, entryId, fence, masterKey, longPoll, previousLac, timeoutMillis, piggyback);
         }
 
-        /** A plain read. */
+        /** Creates a read that neither fences nor waits. */
         public static Read plain(Tag tag, long ledgerId, long entryId) {
             return new Read(tag, ledgerId, entryId, false, null, false, 0, -1, false);
         }
 
-        /** A fencing read. */
+        /** Creates a fencing read. */
         public static Read fencing(Tag tag, long ledgerId, long entryId, byte[] masterKey) {
             return new Read(tag, ledgerId, entryId, true, masterKey, false, 0, -1, false);
         }
 
-        /** A long poll that brings entry {@code previousLac + 1} along. */
+        /** Creates a long poll whose response includes entry {@code previousLac + 1}. */
         public static Read poll(Tag tag, long ledgerId, long previousLac, long timeoutMillis) {
             return new Read(tag, ledgerId, -1, false, null, true, previousLac, timeoutMillis, true);
         }
@@ -134,9 +135,9 @@ public sealed interface Request {
     /**
      * Reads consecutive entries (v2 only).
      *
-     * @param requestId chosen by the client, echoed
-     * @param countMax 0 or less: no limit
-     * @param bytesMax limit of the whole answer; the first entry always comes
+     * @param requestId a number that the client chooses and the response echoes
+     * @param countMax the maximum number of entries, or 0 or less for no limit
+     * @param bytesMax the size limit of the response; the first entry is returned even if it is larger
      */
     record BatchRead(
             Tag tag,
@@ -160,11 +161,13 @@ public sealed interface Request {
     }
 
     /**
-     * Reads entries {@code firstEntry}, {@code firstEntry + stride}, … as they are stored; Daybook's own, for bookies that announce it. Never fences.
+     * Reads entries {@code firstEntry}, {@code firstEntry + stride} and so on, in their stored form, without fencing.
+     * This is a Daybook extension, for bookies that advertise it.
      *
-     * @param stride 1 or more: distance between entries, so that a striped ledger can be read from one of its bookies
-     * @param countMax at most so many entries, 1 or more
-     * @param bytesMax about so many bytes at most; the first entry always comes
+     * @param stride the distance between entry ids, 1 or more; it lets a client read one bookie's share of a striped
+     *     ledger
+     * @param countMax the maximum number of entries, 1 or more
+     * @param bytesMax the approximate size limit; the first entry is returned even if it is larger
      */
     record StridedRead(Tag tag, long ledgerId, long firstEntry, int stride, int countMax, long bytesMax)
             implements Request {
@@ -179,7 +182,7 @@ public sealed interface Request {
         }
     }
 
-    /** Makes a last confirmed id known without an entry; {@code body} is a LAC packet. */
+    /** Sends an explicit LAC, without an entry. {@code body} is the LAC packet with its digest. */
     record WriteLac(Tag tag, long ledgerId, long lac, byte[] masterKey, ByteBuf body) implements Request {
         @Override
         public Operation operation() {
@@ -197,7 +200,7 @@ public sealed interface Request {
         }
     }
 
-    /** Asks for the last LAC packet and the last entry. */
+    /** Reads the latest explicit LAC packet and the last entry. */
     record ReadLac(Tag tag, long ledgerId) implements Request {
         @Override
         public Operation operation() {
@@ -210,7 +213,7 @@ public sealed interface Request {
         }
     }
 
-    /** Asks that all adds acknowledged so far be synced. */
+    /** Syncs all adds that the bookie has acknowledged so far. */
     record Force(Tag tag, long ledgerId) implements Request {
         @Override
         public Operation operation() {
@@ -223,7 +226,7 @@ public sealed interface Request {
         }
     }
 
-    /** Asks for disk figures; {@code requested} is a bit set of {@link #TOTAL} and {@link #FREE}. */
+    /** Reads a bookie's disk usage. {@code requested} is a bit mask of {@link #TOTAL} and {@link #FREE}. */
     record BookieInfo(Tag tag, long requested) implements Request {
         public static final long TOTAL = 1;
         public static final long FREE = 2;
@@ -240,19 +243,20 @@ public sealed interface Request {
     }
 
     /**
-     * Asks which entries of a ledger the bookie has.
+     * Lists the entries of a ledger that the bookie has. Only bookies that advertise {@code entry-list-range} honor the
+     * range.
      *
-     * @param firstEntry of those asked for; others are for bookies that announce {@code entry-list-range}
-     * @param lastEntry of them, included
+     * @param firstEntry the first entry id of the range
+     * @param lastEntry the last entry id of the range, inclusive
      */
     record ListEntries(Tag tag, long ledgerId, long firstEntry, long lastEntry) implements Request {
 
-        /** Asks for all. */
+        /** Creates a request for all entries. */
         public ListEntries(Tag tag, long ledgerId) {
             this(tag, ledgerId, 0, Long.MAX_VALUE);
         }
 
-        /** Whether it asks for all. */
+        /** Returns whether the request is for all entries. */
         public boolean whole() {
             return firstEntry <= 0 && lastEntry == Long.MAX_VALUE;
         }
@@ -281,7 +285,7 @@ public sealed interface Request {
         }
     }
 
-    /** Asks to go on in TLS (v3 only). */
+    /** Requests an upgrade of the connection to TLS (v3 only). */
     record StartTls(Tag tag) implements Request {
         @Override
         public Operation operation() {
@@ -295,11 +299,11 @@ public sealed interface Request {
     }
 
     /**
-     * A frame that could be read but must be refused with {@code status}: unknown version, an operation without handler, a missing
-     * sub-message.
+     * A frame that was decoded but must be refused with {@code status}, because its version is unknown, its operation
+     * is not supported, or its sub-message is missing.
      *
-     * @param ledgerId as in the frame, 0 if it has none
-     * @param entryId as in the frame, 0 if it has none
+     * @param ledgerId the ledger id in the frame, or 0 if it has none
+     * @param entryId the entry id in the frame, or 0 if it has none
      */
     record Refused(Tag tag, Operation operation, Status status, long ledgerId, long entryId) implements Request {
         @Override

@@ -3,12 +3,14 @@ package io.daybook.ledger.protocol;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Turns the frames of one connection on a bookie into requests, telling v3 from v2 by their first byte. A connection may begin with
- * v3 and change to v2 once; it never goes back. Belongs to the connection's loop.
+ * Decodes the frames of one inbound connection into requests, and detects v3 or v2 from a frame's first byte. A
+ * connection may start with v3 and switch to v2 once, but never back.
+ *
+ * <p>Thread safety: confined to the connection's loop.
  */
 public final class RequestDecoder {
 
-    /** A protobuf message cannot begin with a byte up to this, a fixed binary one with a known version does. */
+    /** A v2 frame with a known version starts with a byte up to this value, and a protobuf message cannot. */
     private static final int V2_FIRST_BYTE_MAX = 7;
 
     private final V3Reader reader = new V3Reader();
@@ -16,9 +18,9 @@ public final class RequestDecoder {
     private boolean v2;
 
     /**
-     * The request in {@code frame}. Takes the frame over: a payload in the request is (part of) it.
+     * Decodes a request, and takes ownership of {@code frame}. A payload in the request shares the frame's memory.
      *
-     * @throws MalformedFrameException if the connection must be closed without an answer
+     * @throws MalformedFrameException if the connection must be closed without a response
      */
     public Request decode(ByteBuf frame) {
         if (!frame.isReadable()) {
@@ -31,7 +33,7 @@ public final class RequestDecoder {
         }
         if (v2) {
             frame.release();
-            throw new MalformedFrameException("a v3 frame came on a connection that had changed to v2");
+            throw new MalformedFrameException("a v3 frame arrived on a connection that had switched to v2");
         }
         return WireV3.decodeRequest(frame, reader);
     }

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bookie answers. A response that holds buffers owns them: encoding takes them over; a receiver releases them with {@link
- * #release()} or passes them on.
+ * A response from a bookie to a client. A response owns its buffers. Encoding takes ownership of them, and a receiver
+ * must call {@link #release()} or pass them on.
  */
 public sealed interface Response {
 
@@ -16,15 +16,18 @@ public sealed interface Response {
 
     Status status();
 
-    /** The ledger it is about, 0 if none. */
+    /** Returns the ledger id, or 0 if the response is not about one ledger. */
     default long ledgerId() {
         return 0;
     }
 
-    /** Releases what buffers the response still owns. */
+    /** Releases the response's buffers. */
     default void release() {}
 
-    /** The answer of the type that belongs to {@code request}, with {@code status} and nothing else. Borrows. */
+    /**
+     * Returns a response of the type that matches {@code request}, with {@code status} and no data. Borrows the
+     * request.
+     */
     static Response refusing(Request request, Status status) {
         Tag tag = request.tag();
         if (request instanceof Request.Add m) {
@@ -77,7 +80,7 @@ public sealed interface Response {
         return new Plain(tag, request.operation(), status);
     }
 
-    /** Answer to {@link Request.Add}; echoes the ids of the request's fields. */
+    /** The response to {@link Request.Add}. It echoes the ids in the request's fields. */
     record Add(Tag tag, Status status, long ledgerId, long entryId) implements Response {
         @Override
         public Operation operation() {
@@ -86,10 +89,10 @@ public sealed interface Response {
     }
 
     /**
-     * Answer to {@link Request.GroupAdd}, or one of several that together tell of each entry once.
+     * A response to {@link Request.GroupAdd}. There may be several, which together report each entry once.
      *
-     * @param status OK; what matters stands in {@code outcomes}
-     * @param outcomes of every entry of the group; open for those that another answer tells of
+     * @param status normally OK; the results are in {@code outcomes}
+     * @param outcomes the result of each entry in the group; null for entries that another response reports
      */
     record GroupAdd(Tag tag, Status status, AddOutcomes outcomes) implements Response {
         @Override
@@ -99,11 +102,12 @@ public sealed interface Response {
     }
 
     /**
-     * Answer to {@link Request.Read}.
+     * The response to {@link Request.Read}.
      *
-     * @param body the stored entry, null if none
-     * @param maxLac highest last confirmed id the bookie knows; {@link #ABSENT} to leave it out
-     * @param lacUpdateMillis wall time of the update that woke a long poll; {@link #ABSENT} to leave it out
+     * @param body the encoded entry, or null if there is none
+     * @param maxLac the highest LAC that the bookie knows, or {@link #ABSENT} to omit the field
+     * @param lacUpdateMillis the wall-clock time of the update that completed a long poll, or {@link #ABSENT} to omit
+     *     the field
      */
     record Read(
             Tag tag,
@@ -121,7 +125,7 @@ public sealed interface Response {
             return Operation.READ;
         }
 
-        /** A read that found nothing. */
+        /** Creates a response without an entry. */
         public static Read failed(Tag tag, Status status, long ledgerId, long entryId) {
             return new Read(tag, status, ledgerId, entryId, null, ABSENT, ABSENT);
         }
@@ -134,7 +138,7 @@ public sealed interface Response {
         }
     }
 
-    /** Answer to {@link Request.BatchRead}; no entries unless OK. */
+    /** The response to {@link Request.BatchRead}. It has entries only if the status is OK. */
     record BatchRead(Tag tag, Status status, long ledgerId, long firstEntry, long requestId, List<ByteBuf> entries)
             implements Response {
         @Override
@@ -149,10 +153,10 @@ public sealed interface Response {
     }
 
     /**
-     * Answer to {@link Request.StridedRead}.
+     * The response to {@link Request.StridedRead}.
      *
-     * @param count number of records
-     * @param records the entries as {@link Records} reads them, null unless OK
+     * @param count the number of records
+     * @param records the entries in the layout of {@link Records}, or null unless the status is OK
      */
     record StridedRead(
             Tag tag,
@@ -166,7 +170,7 @@ public sealed interface Response {
             return Operation.STRIDED_READ;
         }
 
-        /** A read that found nothing. */
+        /** Creates a response without entries. */
         public static StridedRead failed(Tag tag, Status status, long ledgerId, long firstEntry) {
             return new StridedRead(tag, status, ledgerId, firstEntry, 0, null);
         }
@@ -179,7 +183,7 @@ public sealed interface Response {
         }
     }
 
-    /** Answer to {@link Request.WriteLac}. */
+    /** The response to {@link Request.WriteLac}. */
     record WriteLac(Tag tag, Status status, long ledgerId) implements Response {
         @Override
         public Operation operation() {
@@ -187,7 +191,7 @@ public sealed interface Response {
         }
     }
 
-    /** Answer to {@link Request.ReadLac}. */
+    /** The response to {@link Request.ReadLac}. */
     record ReadLac(
             Tag tag,
             Status status,
@@ -210,7 +214,7 @@ public sealed interface Response {
         }
     }
 
-    /** Answer to {@link Request.Force}. */
+    /** The response to {@link Request.Force}. */
     record Force(Tag tag, Status status, long ledgerId) implements Response {
         @Override
         public Operation operation() {
@@ -218,7 +222,7 @@ public sealed interface Response {
         }
     }
 
-    /** Answer to {@link Request.BookieInfo}; bytes, −1 to leave a figure out. */
+    /** The response to {@link Request.BookieInfo}. A size of -1 omits that field. */
     record BookieInfo(Tag tag, Status status, long totalBytes, long freeBytes) implements Response {
         @Override
         public Operation operation() {
@@ -226,7 +230,9 @@ public sealed interface Response {
         }
     }
 
-    /** Answer to {@link Request.ListEntries}; {@code availability} is the encoded set of entries. */
+    /**
+     * The response to {@link Request.ListEntries}. {@code availability} is an encoded {@link AvailabilityOfEntries}.
+     */
     record ListEntries(Tag tag, Status status, long ledgerId, byte @Nullable [] availability) implements Response {
         @Override
         public Operation operation() {
@@ -242,6 +248,6 @@ public sealed interface Response {
         }
     }
 
-    /** A v3 answer of header and status alone; also the refusal of START_TLS. */
+    /** A v3 response that has only a header and a status, such as the refusal of START_TLS. */
     record Plain(Tag tag, Operation operation, Status status) implements Response {}
 }

@@ -2,18 +2,18 @@ package io.daybook.ledger.protocol;
 
 import io.netty.buffer.ByteBuf;
 
-/** Turns the frames that one connection of a client receives into responses. Belongs to the connection's loop. */
+/** Decodes the frames of one client connection into responses. Confined to the connection's loop. */
 public final class ResponseDecoder {
     private final boolean v3;
     private final V3Reader reader = new V3Reader();
 
-    /** A decoder for a connection on which we speak v3, or v2. */
+    /** Creates a decoder for a v3 connection or, if {@code v3} is false, a v2 connection. */
     public ResponseDecoder(boolean v3) {
         this.v3 = v3;
     }
 
     /**
-     * The response in {@code frame}. Takes the frame over: a payload in the response is (part of) it.
+     * Decodes a response, and takes ownership of {@code frame}. A payload in the response shares the frame's memory.
      *
      * @throws MalformedFrameException if the connection must be closed
      */

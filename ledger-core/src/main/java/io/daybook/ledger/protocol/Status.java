@@ -1,6 +1,6 @@
 package io.daybook.ledger.protocol;
 
-/** What a bookie says of a request; numbers of both wire formats. */
+/** The status of a response, with its code in each protocol version. */
 public enum Status {
     OK(0, 0),
     NO_SUCH_LEDGER(402, 1),
@@ -12,7 +12,10 @@ public enum Status {
     FENCED(504, 104),
     READ_ONLY(505, 105),
     BUSY(506, 106),
-    /** The ledger is suspect: v2 peers are told IO_ERROR instead, since stock v2 clients cannot read 107. */
+    /**
+     * The bookie may have lost data of the ledger. Version 2 peers receive IO_ERROR instead, because Apache
+     * BookKeeper's v2 clients cannot decode code 107.
+     */
     UNKNOWN_STATE(507, 101);
 
     private final int v3;
@@ -23,17 +26,20 @@ public enum Status {
         this.v2 = v2;
     }
 
-    /** The StatusCode number of v3. */
+    /** Returns the {@code StatusCode} number in v3. */
     public int v3() {
         return v3;
     }
 
-    /** The return code of v2. */
+    /** Returns the return code in v2. */
     public int v2() {
         return v2;
     }
 
-    /** The status of a v3 number; one we do not know is treated as unknown, never as success or absence (R93). */
+    /**
+     * Returns the status for a v3 code. An unrecognized code maps to {@link #UNKNOWN_STATE}, so it never counts as
+     * success or absence (R93).
+     */
     public static Status ofV3(int number) {
         for (Status status : values()) {
             if (status.v3 == number) {
@@ -43,7 +49,7 @@ public enum Status {
         return UNKNOWN_STATE;
     }
 
-    /** The status of a v2 return code; one we do not know is treated as unknown (R93). */
+    /** Returns the status for a v2 code. An unrecognized code maps to {@link #UNKNOWN_STATE} (R93). */
     public static Status ofV2(int rc) {
         for (Status status : values()) {
             if (status.v2 == rc) {
@@ -53,7 +59,7 @@ public enum Status {
         return UNKNOWN_STATE;
     }
 
-    /** A certain negative (R47): the bookie is sure to have no such entry. */
+    /** Returns whether this status says that the bookie definitely lacks the entry (R47). */
     public boolean certainNegative() {
         return this == NO_SUCH_ENTRY || this == NO_SUCH_LEDGER;
     }

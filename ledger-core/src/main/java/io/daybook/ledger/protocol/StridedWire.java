@@ -3,9 +3,12 @@ package io.daybook.ledger.protocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 
-/** The bytes of strided reads, Daybook's own operation 1000 of v3. Layout and worked example: docs/formats/wire.md. */
+/**
+ * The codec of strided reads, which are Daybook's extension to v3 with operation number 1000. The layout and an example
+ * are in docs/formats/wire.md.
+ */
 final class StridedWire {
-    /** Number of the sub-message in requests and responses. */
+    /** The field number of the sub-message in requests and responses. */
     static final int FIELD = 1000;
 
     private StridedWire() {}
@@ -25,7 +28,7 @@ final class StridedWire {
         return out;
     }
 
-    /** All of the answer. Takes {@code m} over. */
+    /** Encodes a whole response, and takes ownership of {@code m}. */
     static ByteBuf encode(Response.StridedRead m, ByteBufAllocator allocator) {
         ByteBuf records = m.records();
         ByteBuf out = head(m, records == null ? 0 : records.readableBytes(), allocator);
@@ -36,7 +39,10 @@ final class StridedWire {
         return out;
     }
 
-    /** The answer up to its records, which must be there and follow as they are. Borrows {@code m}. */
+    /**
+     * Encodes the part of a response that precedes its records, which must be present. The caller sends the records
+     * unchanged after it. Borrows {@code m}.
+     */
     static ByteBuf encodeHead(Response.StridedRead m, ByteBufAllocator allocator) {
         return head(m, 0, allocator);
     }
@@ -55,7 +61,8 @@ final class StridedWire {
         ProtoOut.number(out, 3, m.firstEntry());
         ProtoOut.number(out, 4, m.count());
         if (records != null) {
-            ProtoOut.bytesHead(out, 5, size); // last, so that the records can follow
+            // This field is last, so that the records can follow without being copied.
+            ProtoOut.bytesHead(out, 5, size);
         }
         return out;
     }

@@ -4,8 +4,11 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the hot v3 messages straight from frames: a header and one sub-message, each once, fields in any order, unknown fields among them.
- * Whatever is stranger than that, such as a sub-message in two parts, is left to protobuf-java. Keeps state between calls: one connection.
+ * The fast path of the v3 decoder, which reads the frequent messages directly from a frame. It handles frames with
+ * exactly one header and one sub-message, whose fields may be in any order and may include unknown fields. Any other
+ * layout, such as a sub-message in two parts, is left to protobuf-java.
+ *
+ * <p>The reader has scratch state, so each connection needs its own instance.
  */
 final class V3Reader {
     private static final int READ = 100;
@@ -20,7 +23,7 @@ final class V3Reader {
     private final ProtoCursor cursor = new ProtoCursor();
     private final KeyCache keys = new KeyCache();
 
-    // where the parts of the current frame are
+    // The positions of the parts of the current frame.
     private int headerFrom;
     private int headerTo;
     private int sub;
@@ -28,20 +31,23 @@ final class V3Reader {
     private int subTo;
     private int outerStatus;
 
-    // the header of the current frame
+    // The header fields of the current frame.
     private int version;
     private @Nullable Operation operation;
     private long txnId;
     private int priority;
 
-    // fields of the current sub-message; the bit of a number below 32 is set in seen if it was there
+    // The fields of the current sub-message, indexed by field number. Bit n of seen is set if field n is present.
     private int seen;
     private final long[] numbers = new long[8];
     private final int[] from = new int[8];
     private final int[] size = new int[8];
     private long flag;
 
-    /** The request in {@code frame} if it is hot and plain, else null with the frame untouched. A body in it is the frame itself or a slice. */
+    /**
+     * Decodes a request, or returns null and leaves the frame unchanged if the fast path does not apply. A body in the
+     * request is the frame itself or a slice of it.
+     */
     @Nullable
     Request request(ByteBuf frame) {
         if (!scan(frame, false) || version != 3) {
@@ -93,17 +99,20 @@ final class V3Reader {
         return null;
     }
 
-    /** A group that says of itself how many entries it has, and has no more than is allowed; whether they are whole is seen later. */
+    /** Decodes a group add and checks its declared entry count. The entries themselves are validated later. */
     private Request group(Tag tag, ByteBuf frame) {
         if (numbers[2] < 1 || numbers[2] > EntryGroup.ENTRIES_MAX) {
-            throw new MalformedFrameException("a group of %d entries came; from 1 to %d are allowed"
+            throw new MalformedFrameException("a group add declares %d entries; from 1 to %d are allowed"
                     .formatted(numbers[2], EntryGroup.ENTRIES_MAX));
         }
         byte[] key = keys.read(frame, from[1], size[1]);
         return new Request.GroupAdd(tag, key, (int) numbers[2], body(frame, 3));
     }
 
-    /** A question for nothing, or backwards, is refused; one for too much is cut to what an int holds. */
+    /**
+     * Decodes a strided read. Negative values and a stride or count of 0 are refused, and values that exceed an int are
+     * clamped.
+     */
     private Request strided(Tag tag) {
         if (numbers[2] < 0 || numbers[3] < 1 || numbers[4] < 1 || numbers[5] < 0) {
             return new Request.Refused(tag, Operation.STRIDED_READ, Status.BAD_REQUEST, numbers[1], numbers[2]);
@@ -113,7 +122,7 @@ final class V3Reader {
         return new Request.StridedRead(tag, numbers[1], numbers[2], stride, count, numbers[5]);
     }
 
-    /** The response in {@code frame} if it is hot and plain, else null with the frame untouched. */
+    /** Decodes a response, or returns null and leaves the frame unchanged if the fast path does not apply. */
     @Nullable
     Response response(ByteBuf frame) {
         if (!scan(frame, true)) {
@@ -169,7 +178,7 @@ final class V3Reader {
         return null;
     }
 
-    /** Finds header and sub-message; false if the frame is not of the plain form. */
+    /** Locates the header and the sub-message. Returns false if the frame does not have the simple layout. */
     private boolean scan(ByteBuf frame, boolean response) {
         headerFrom = -1;
         sub = 0;
@@ -239,7 +248,10 @@ final class V3Reader {
         return version != 0 && operation != null && hasTxnId;
     }
 
-    /** Reads the sub-message: fields in the bit set {@code bytes} are bytes, those in {@code varints} numbers, others are skipped. */
+    /**
+     * Reads the fields of the sub-message. The bit masks {@code bytes} and {@code varints} give the field numbers of
+     * each type; other fields are skipped.
+     */
     private void fields(ByteBuf frame, int bytes, int varints) {
         seen = 0;
         flag = 0;
@@ -287,7 +299,7 @@ final class V3Reader {
         return deciding == 0 ? Status.OK : Status.ofV3(deciding);
     }
 
-    /** The frame itself, narrowed to one field of bytes. */
+    /** Narrows the frame's indices to a bytes field, and returns the frame. */
     private ByteBuf body(ByteBuf frame, int number) {
         return frame.setIndex(from[number], from[number] + size[number]);
     }

@@ -8,13 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The fixed binary protocol, versions 0 to 2: adds, reads, batch reads and authentication. Frames are without their length. Encoding takes the
- * message over, decoding takes the frame over; a payload that was decoded is (part of) the frame itself, so it need not start at index 0.
- * Format: docs/formats/wire.md.
+ * The codec of BookKeeper's fixed binary protocol (versions 0 to 2), which covers adds, reads, batch reads and
+ * authentication. The format is described in docs/formats/wire.md.
+ *
+ * <p>Frames exclude their length prefix. Encoding takes ownership of the message, and decoding takes ownership of the
+ * frame. A decoded payload shares the frame's memory, so it need not start at index 0.
  */
 public final class WireV2 {
 
-    /** Bytes of an answer without an entry. */
+    /** The size of a response without an entry. */
     public static final int ANSWER_SIZE = 24;
 
     private static final int FENCE = 0x0001;
@@ -27,17 +29,23 @@ public final class WireV2 {
     private static final int BATCH_SIZE = READ_SIZE + 20;
     private static final int BATCH_ANSWER_SIZE = ANSWER_SIZE + 8;
 
-    /** An entry in a batch answer has at least its ids and last confirmed id: bounds the number of entries in a frame. */
+    /**
+     * An entry in a batch response has at least its two ids and its LAC. This bounds the number of entries in a frame.
+     */
     private static final int ENTRY_SIZE_MIN = 24;
 
-    /** In batch answers entries below this size are copied, larger ones go by reference. */
+    /** In a batch response, smaller entries are copied and larger ones are sent by reference. */
     private static final int COPIED_ENTRY_BYTES = 4096;
 
     private WireV2() {}
 
     // ---- requests
 
-    /** The frame of {@code request}, which must exist in v2 (IllegalArgumentException otherwise). */
+    /**
+     * Encodes a request.
+     *
+     * @throws IllegalArgumentException if the request does not exist in v2
+     */
     public static ByteBuf encode(Request request, ByteBufAllocator allocator) {
         if (request instanceof Request.Add add) {
             return encodeAdd(add, allocator);
@@ -61,7 +69,7 @@ public final class WireV2 {
             return encodeAuth(auth.tag(), auth.pluginName(), auth.payload(), allocator);
         }
         request.release();
-        throw new IllegalArgumentException("a request " + request.operation() + " of this kind does not exist in v2");
+        throw new IllegalArgumentException("this kind of " + request.operation() + " request does not exist in v2");
     }
 
     private static ByteBuf encodeAdd(Request.Add add, ByteBufAllocator allocator) {
@@ -74,10 +82,10 @@ public final class WireV2 {
     }
 
     /**
-     * The bytes before the body of an add: the packaged entry follows as it is.
+     * Encodes the part of an add that precedes the entry. The caller sends the encoded entry unchanged after it.
      *
      * @param masterKey exactly 20 bytes
-     * @param recovery a recovery add, which is also sent with high priority
+     * @param recovery whether this is a recovery add, which also gets high priority
      */
     public static ByteBuf encodeAddHead(byte[] masterKey, boolean recovery, ByteBufAllocator allocator) {
         return encodeAddHead(recovery ? Tag.V2_HIGH : Tag.V2, masterKey, recovery, allocator);
@@ -92,13 +100,13 @@ public final class WireV2 {
     private static void writeAddHead(ByteBuf out, Tag tag, byte[] masterKey, boolean recovery) {
         if (masterKey.length != KeyCache.KEY_SIZE) {
             out.release();
-            throw new IllegalArgumentException("a master key of v2 has 20 bytes, not " + masterKey.length);
+            throw new IllegalArgumentException("a v2 master key must have 20 bytes, not " + masterKey.length);
         }
         writeHeader(out, tag, Operation.ADD, recovery ? RECOVERY : 0);
         out.writeBytes(masterKey);
     }
 
-    /** The request in {@code frame}. */
+    /** Decodes a request. */
     public static Request decodeRequest(ByteBuf frame) {
         return decodeRequest(frame, new KeyCache());
     }
@@ -176,7 +184,11 @@ public final class WireV2 {
 
     // ---- responses
 
-    /** The frame of {@code response}, which must exist in v2 (IllegalArgumentException otherwise). */
+    /**
+     * Encodes a response.
+     *
+     * @throws IllegalArgumentException if the response does not exist in v2
+     */
     public static ByteBuf encode(Response response, ByteBufAllocator allocator) {
         if (response instanceof Response.Add add) {
             return encodeAnswer(add.tag(), Operation.ADD, add.status(), add.ledgerId(), add.entryId(), allocator, 0);
@@ -200,10 +212,10 @@ public final class WireV2 {
         }
         response.release();
         throw new IllegalArgumentException(
-                "an answer to " + response.operation() + " of this kind does not exist in v2");
+                "this kind of " + response.operation() + " response does not exist in v2");
     }
 
-    /** The bytes before the entry of the answer to a read; all of the answer if there is no entry. */
+    /** Encodes the part of a read response that precedes the entry. Without an entry, this is the whole response. */
     public static ByteBuf encodeReadHead(
             Tag tag, Status status, long ledgerId, long entryId, ByteBufAllocator allocator) {
         return encodeAnswer(tag, Operation.READ, status, ledgerId, entryId, allocator, 0);
@@ -267,28 +279,28 @@ public final class WireV2 {
         return whole;
     }
 
-    /** Whether {@code frame} is an answer to an add. Borrows. */
+    /** Returns whether {@code frame} is an add response. Borrows the frame. */
     public static boolean isAddAnswer(ByteBuf frame) {
         return frame.readableBytes() == ANSWER_SIZE && frame.getByte(frame.readerIndex() + 1) == 1;
     }
 
-    /** The status in an answer that {@link #isAddAnswer} recognised. Borrows. */
+    /** Returns the status of an add response. Borrows the frame. */
     public static Status answerStatus(ByteBuf frame) {
         int rc = frame.getInt(frame.readerIndex() + 4);
         return rc == 0 ? Status.OK : Status.ofV2(rc);
     }
 
-    /** The ledger in an answer that {@link #isAddAnswer} recognised. Borrows. */
+    /** Returns the ledger id of an add response. Borrows the frame. */
     public static long answerLedgerId(ByteBuf frame) {
         return frame.getLong(frame.readerIndex() + 8);
     }
 
-    /** The entry in an answer that {@link #isAddAnswer} recognised. Borrows. */
+    /** Returns the entry id of an add response. Borrows the frame. */
     public static long answerEntryId(ByteBuf frame) {
         return frame.getLong(frame.readerIndex() + 16);
     }
 
-    /** The response in {@code frame}. */
+    /** Decodes a response. */
     public static Response decodeResponse(ByteBuf frame) {
         boolean passedOn = false;
         try {
@@ -316,7 +328,7 @@ public final class WireV2 {
         }
         if (operation != 1 && operation != 2 && operation != 7) {
             throw new MalformedFrameException(
-                    "a v2 answer has header 0x%08x, whose operation does not exist in v2".formatted(header));
+                    "a v2 response has header 0x%08x, whose operation does not exist in v2".formatted(header));
         }
         need(frame, operation == 7 ? BATCH_ANSWER_SIZE : ANSWER_SIZE);
         Status status = Status.ofV2(frame.getInt(at + 4));
@@ -350,14 +362,14 @@ public final class WireV2 {
             if (size < ENTRY_SIZE_MIN || size > rest.readableBytes()) {
                 entries.forEach(ByteBuf::release);
                 throw new MalformedFrameException(
-                        "a v2 batch answer is cut short after %d entries".formatted(entries.size()));
+                        "a v2 batch response is cut short after %d entries".formatted(entries.size()));
             }
             entries.add(rest.readRetainedSlice(size));
         }
         return entries;
     }
 
-    // ---- both
+    // ---- shared by requests and responses
 
     private static ByteBuf encodeAuth(Tag tag, String pluginName, byte[] payload, ByteBufAllocator allocator) {
         byte[] message = ColdMessages.auth(pluginName, payload).toByteArray();

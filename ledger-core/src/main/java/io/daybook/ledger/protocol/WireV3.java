@@ -5,9 +5,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 
 /**
- * The protobuf protocol. Frames are without their length. Encoding takes the message over, decoding takes the frame over; a payload that was
- * decoded is (part of) the frame itself, so it need not start at index 0. Adds, reads, LAC messages and forces are written and read by hand, the
- * others through protobuf-java. Format: docs/formats/wire.md.
+ * The codec of BookKeeper's protobuf protocol (version 3). Adds, reads, LAC messages and forces are encoded and decoded
+ * by hand, and the other messages by protobuf-java. The format is described in docs/formats/wire.md.
+ *
+ * <p>Frames exclude their length prefix. Encoding takes ownership of the message, and decoding takes ownership of the
+ * frame. A decoded payload shares the frame's memory, so it need not start at index 0.
  */
 public final class WireV3 {
     private static final int READ = 100;
@@ -20,7 +22,10 @@ public final class WireV3 {
 
     // ---- decoding
 
-    /** The request in {@code frame}; one without its sub-message, with an unhandled operation or a lower version is a Refused. */
+    /**
+     * Decodes a request. The result is a {@link Request.Refused} if the sub-message is missing, the operation is not
+     * supported, or the version is too old.
+     */
     public static Request decodeRequest(ByteBuf frame) {
         return decodeRequest(frame, new V3Reader());
     }
@@ -43,7 +48,7 @@ public final class WireV3 {
         }
     }
 
-    /** The response in {@code frame}; one without its sub-message is a Plain. */
+    /** Decodes a response. The result is a {@link Response.Plain} if the sub-message is missing. */
     public static Response decodeResponse(ByteBuf frame) {
         return decodeResponse(frame, new V3Reader());
     }
@@ -67,7 +72,11 @@ public final class WireV3 {
 
     // ---- requests
 
-    /** The frame of {@code request}, which must exist in v3 (IllegalArgumentException otherwise). */
+    /**
+     * Encodes a request.
+     *
+     * @throws IllegalArgumentException if the request does not exist in v3
+     */
     public static ByteBuf encode(Request request, ByteBufAllocator allocator) {
         if (request instanceof Request.Add m) {
             return encode(m, allocator);
@@ -117,9 +126,10 @@ public final class WireV3 {
     }
 
     /**
-     * The bytes before the body of an add: the packaged entry of {@code bodySize} bytes follows as it is.
+     * Encodes the part of an add that precedes the entry. The caller sends the encoded entry of {@code bodySize} bytes
+     * unchanged after it.
      *
-     * @param tag priority above 0 for recovery adds
+     * @param tag the request's tag; recovery adds have a priority above 0
      */
     public static ByteBuf encodeAddHead(
             Tag tag,
@@ -146,7 +156,8 @@ public final class WireV3 {
         if (recovery) {
             ProtoOut.number(out, 100, 1);
         }
-        ProtoOut.bytesHead(out, 4, bodySize); // last, so that the body can follow
+        // This field is last, so that the body can follow without being copied.
+        ProtoOut.bytesHead(out, 4, bodySize);
         return out;
     }
 
@@ -201,7 +212,11 @@ public final class WireV3 {
 
     // ---- responses
 
-    /** The frame of {@code response}, which must exist in v3 (IllegalArgumentException otherwise). */
+    /**
+     * Encodes a response.
+     *
+     * @throws IllegalArgumentException if the response does not exist in v3
+     */
     public static ByteBuf encode(Response response, ByteBufAllocator allocator) {
         if (response instanceof Response.Add m) {
             return encode(m, allocator);
@@ -253,11 +268,14 @@ public final class WireV3 {
         return out;
     }
 
-    /** The bytes before the body of the answer to a read, which must have one: it follows as it is. Borrows {@code m}. */
+    /**
+     * Encodes the part of a read response that precedes its body, which must be present. The caller sends the body
+     * unchanged after it. Borrows {@code m}.
+     */
     public static ByteBuf encodeReadHead(Response.Read m, ByteBufAllocator allocator) {
         ByteBuf body = m.body();
         if (body == null) {
-            throw new IllegalArgumentException("the answer to a read has no body to send after its head");
+            throw new IllegalArgumentException("the read response has no body to send after its head");
         }
         int size = body.readableBytes();
         int sub = readSize(m, size);
@@ -266,11 +284,15 @@ public final class WireV3 {
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.entryId());
         writeLacs(out, m);
-        ProtoOut.bytesHead(out, 4, size); // last, so that the body can follow
+        // This field is last, so that the body can follow without being copied.
+        ProtoOut.bytesHead(out, 4, size);
         return out;
     }
 
-    /** The bytes before the records of the answer to a strided read, which must have some: they follow as they are. Borrows {@code m}. */
+    /**
+     * Encodes the part of a strided read response that precedes its records, which must be present. The caller sends
+     * the records unchanged after it. Borrows {@code m}.
+     */
     public static ByteBuf encodeStridedHead(Response.StridedRead m, ByteBufAllocator allocator) {
         return StridedWire.encodeHead(m, allocator);
     }
@@ -324,7 +346,10 @@ public final class WireV3 {
 
     // ---- envelopes
 
-    /** A buffer with all before the fields of the sub-message, and room for {@code room} bytes of these. */
+    /**
+     * Allocates a buffer and writes everything that precedes the fields of the sub-message, whose size is {@code sub}.
+     * The buffer has space for {@code extraCapacity} more bytes.
+     */
     static ByteBuf request(Tag tag, Operation operation, int field, int sub, int room, ByteBufAllocator allocator) {
         int header = headerSize(tag, operation, true);
         ByteBuf out = allocator.directBuffer(ProtoOut.bytes(1, header) + ProtoOut.bytes(field, sub) - sub + room);

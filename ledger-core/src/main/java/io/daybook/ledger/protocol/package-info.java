@@ -1,7 +1,8 @@
 /**
- * The two wire formats of BookKeeper as values: {@link io.daybook.ledger.protocol.Request}, {@link
- * io.daybook.ledger.protocol.Response} and {@link io.daybook.ledger.protocol.Status}, encoded and decoded by {@code WireV2} and {@code
- * WireV3}. Opens nothing: it sees frames, not sockets. Format: docs/formats/wire.md.
+ * The messages and codecs of BookKeeper's wire protocol. {@link io.daybook.ledger.protocol.Request},
+ * {@link io.daybook.ledger.protocol.Response} and {@link io.daybook.ledger.protocol.Status} are independent of the
+ * protocol version, and {@code WireV2} and {@code WireV3} convert them to and from frames. This package opens no
+ * sockets. The format is described in docs/formats/wire.md.
  */
 @NullMarked
 package io.daybook.ledger.protocol;

@@ -3,19 +3,23 @@ package io.daybook.ledger.transport;
 import io.daybook.base.exec.Loop;
 
 /**
- * Tells adds that wait for their turn from lost ones. A bookie with more work than it can do answers late, but it answers, and about in the order in which
- * it was asked; to replace it would move the load to the next one. Belongs to a connection's loop.
+ * Decides whether an add that has passed its deadline is lost or only queued at an overloaded bookie. An overloaded
+ * bookie responds late but steadily, roughly in request order. Replacing it would only move the load to another bookie,
+ * so such adds get more time.
+ *
+ * <p>Thread safety: confined to the connection's loop.
  */
 final class AddOrder {
     private final Silence silence;
-    private long newestNanos; // the latest deadline of those answered
+    // The latest deadline among the adds that have received a response.
+    private long newestNanos;
 
     AddOrder(Loop loop) {
         this.silence = new Silence(loop);
         this.newestNanos = loop.clock().nanos();
     }
 
-    /** An answer to {@code add} came. */
+    /** Records a response to {@code add}. */
     void answered(Pending add) {
         silence.heard();
         if (add.deadlineNanos - newestNanos > 0) {
@@ -24,8 +28,9 @@ final class AddOrder {
     }
 
     /**
-     * Whether {@code late}, whose time is over, may be answered yet: it is an add, others were answered within the time that it had, and none of these was
-     * sent long after it. Journals of one bookie are not equally fast: half that time is long.
+     * Returns whether an overdue request may still get a response. That requires that it is an add, that the bookie has
+     * responded to other adds within the timeout, and that none of those was sent more than half a timeout after it.
+     * The tolerance is needed because the journals of one bookie run at different speeds.
      */
     boolean stillToCome(Pending late, long nowNanos) {
         return late.addBytes() > 0

@@ -28,27 +28,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bookie over one wire format: opens a connection when first needed and again after it was lost, and matches answers to requests
- * (R94).
+ * A connection to one bookie that uses one version of the wire protocol. It connects on demand, reconnects after a
+ * failure, and matches responses to requests (R94).
  *
- * <p><b>Threads.</b> Belongs to its pool's loop. Failures are told by a task of their own, never inside the call that caused them.
+ * <p><b>Threads.</b> Confined to its pool's loop. A failure is reported in a separate task, never inside the call that
+ * caused it.
  *
- * <p><b>Matching.</b> Over v3 by transaction id; over v2 by ledger, entry and operation, of which one may be in flight at a time ({@link
- * #taken}), batch reads by request id. An answer that comes too late is dropped; one that fits nothing ever sent closes the
- * connection.
+ * <p><b>Matching.</b> Version 3 matches by transaction id. Version 2 matches batch reads by request id, and other
+ * requests by ledger, entry and operation, so only one such request can be in flight at a time ({@link #isKeyInUse}). A
+ * response that arrives after its timeout is dropped. A response that matches no request closes the connection.
  *
- * <p><b>Time-outs.</b> One timer for the earliest deadline of all requests; when it fires all are looked at. Since requests with equal
- * time-outs are answered long before, it fires about once per time-out, however many requests there were. An add may take longer while the
- * bookie works off those before it ({@link AddOrder}).
+ * <p><b>Timeouts.</b> One timer is set for the earliest deadline, and all requests are checked when it fires. Most
+ * requests complete long before their deadline, so it fires about once per timeout period regardless of the request
+ * rate. An add gets more time while the bookie keeps responding to earlier adds ({@link AddProgress}).
  */
 final class BookieConnection {
     private static final int ABANDONED_MAX = 10_000;
-    private static final int ADD_HEAD_MAX = 128; // what stands before the entry in the frame of an add, at most
+    // The maximum size of an add frame's header, which precedes the entry.
+    private static final int ADD_HEAD_MAX = 128;
 
-    /** Less than the usual time-out: the first request that gets no answer ends a connection that has fallen silent. */
+    /**
+     * How long a connection with outstanding requests may receive nothing. This is below the default request timeout,
+     * so the first request that times out also closes a silent connection.
+     */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(4);
 
-    /** Between two looks at adds that are late but still to come. */
+    /** The interval at which overdue adds that may still complete are checked again. */
     private static final long LOOK_AGAIN_NANOS = 250_000_000;
 
     private final BookieId bookie;
@@ -64,23 +69,34 @@ final class BookieConnection {
     private final Silence silence;
     private final AddOrder adds;
     private final PendingTable sent = new PendingTable();
-    private final WaitingRequests waiting; // until there is a connection with room
+    // Requests that wait for the connection to open or for space in its send queue.
+    private final WaitingRequests waiting;
     private long addBytes;
-    private long lastId; // transaction id of v3, request id of batch reads
-    private int abandoned; // requests that timed out, adds excepted
+    // The last v3 transaction id or batch read request id.
+    private long lastId;
+    // The number of timed-out requests, other than adds, that may still get a response.
+    private int abandoned;
+    // The bytes of timed-out adds. They still count as in flight, because they may still be in the send queue.
     private long
-            abandonedBytes; // of adds that timed out; they count as open, since their bytes may still be queued here
+            abandonedBytes;
 
     private @Nullable Conn conn;
-    private long entryBytesMax; // that the current connection may carry
-    private @Nullable String givenUp; // why we close the current connection
+    // The largest entry that the current connection may carry.
+    private long entryBytesMax;
+    // Why this side is closing the current connection.
+    private @Nullable String givenUp;
     private boolean opening;
-    private boolean insideOpen; // and so inside the call of whoever needs the connection
-    private boolean answering; // the current connection brought an answer
-    private int attempt; // counts openings: tells a late one from the current one
-    private int failures; // attempts to connect since one was answered
+    // Whether connecting was started by a call that has not returned yet, so that a failure must be deferred.
+    private boolean insideOpen;
+    // Whether the current connection has received any response.
+    private boolean answering;
+    // The number of the current connection attempt, used to ignore events of earlier ones.
+    private int attempt;
+    // The number of failed connection attempts since the last response.
+    private int failures;
     private long retryAtNanos;
-    private @Nullable String trouble; // why the last attempt failed
+    // Why the last attempt or connection failed.
+    private @Nullable String trouble;
     private boolean closed;
 
     private Loop.@Nullable Timer timer;
@@ -109,7 +125,10 @@ final class BookieConnection {
         this.waiting = new WaitingRequests(v3);
     }
 
-    /** Whether a v2 request with these ids must not be sent here now, since an answer could be taken for that to another. */
+    /**
+     * Returns whether a v2 request with this key is already pending. A second one must not be sent on this connection,
+     * because the responses could be confused.
+     */
     boolean taken(long ledgerId, long entryId, Operation operation) {
         return sent.has(ledgerId, entryId, operation) || waiting.has(ledgerId, entryId, operation);
     }
@@ -125,7 +144,7 @@ final class BookieConnection {
 
     // ---- sending
 
-    /** Sends a request, after those that wait already. Takes its buffers over. */
+    /** Sends a request after those that are already waiting. Takes ownership of its buffers. */
     void call(Pending call, Request request) {
         openAdds(call.addBytes());
         Conn open = conn;
@@ -139,14 +158,17 @@ final class BookieConnection {
         }
     }
 
-    /** As {@link #call}, but only over the connection of this number: fails, with nothing sent, if that one is gone. */
+    /**
+     * Sends a request only over the connection with the given number. Fails without sending anything if that connection
+     * is gone.
+     */
     void callOver(int connection, Pending call, Request request) {
         if (conn != null && attempt == connection) {
             call(call, request);
         } else {
             request.release();
             openAdds(call.addBytes());
-            refuse(call, "the connection that brought its earlier answers is lost");
+            refuse(call, "the connection that carried its earlier responses is lost");
         }
     }
 
@@ -177,7 +199,7 @@ final class BookieConnection {
         Frames.send(open, tagged, allocator);
     }
 
-    /** {@code pending}, whose key is set, is being sent. */
+    /** Registers a request, whose key is set, as in flight. */
     private void awaits(Pending pending) {
         if (sent.size() == 0) {
             silence.begins();
@@ -192,9 +214,9 @@ final class BookieConnection {
         if (closed) {
             problem = "this client is closed";
         } else if (conn == null && !opening && failures > 0 && retryAtNanos - now > 0) {
-            problem = trouble + "; it is tried again soon";
+            problem = trouble + "; the next attempt follows shortly";
         } else if (!waiting.add(pending, request, config.queueSizeMax().bytes())) {
-            problem = config.queueSizeMax() + " wait to be sent already";
+            problem = config.queueSizeMax() + " of requests are already waiting to be sent";
         }
         if (problem != null) {
             refuse(pending, problem);
@@ -207,9 +229,12 @@ final class BookieConnection {
         }
     }
 
-    /** The bookie would close the connection, and all else that is on its way would be lost with it. */
+    /**
+     * Explains why an oversized add is not sent. The bookie would close the connection, which would fail all other
+     * requests in flight.
+     */
     private String tooLarge(Pending add) {
-        return "it takes entries of at most %d bytes (bookie.frame-size-max), and one of ledger %d has %d"
+        return "it accepts entries of at most %d bytes (bookie.frame-size-max), but an entry of ledger %d has %d"
                 .formatted(entryBytesMax, add.ledgerId, add.addBytes());
     }
 
@@ -217,7 +242,7 @@ final class BookieConnection {
         return open.queuedBytes() > config.queueSizeMax().bytes();
     }
 
-    /** Fails a request that certainly did not leave, by a task of its own. */
+    /** Fails a request that was definitely not sent, in a separate task. */
     private void refuse(Pending pending, String problem) {
         loop.execute(() -> fail(pending, unsent(problem)));
     }
@@ -228,10 +253,10 @@ final class BookieConnection {
     }
 
     private UnreachableException unsent(@Nullable String problem) {
-        return new UnreachableException(false, "bookie %s was not asked: %s".formatted(bookie, problem), null);
+        return new UnreachableException(false, "request to bookie %s was not sent: %s".formatted(bookie, problem), null);
     }
 
-    // ---- opening
+    // ---- connecting
 
     private void open() {
         if (opening) {
@@ -313,7 +338,10 @@ final class BookieConnection {
         }
     }
 
-    /** Sends what waits, as far as there is room. If some is left, answers to what was sent will come, and call this again. */
+    /**
+     * Sends waiting requests while the send queue has space. If some remain, this is called again when the next
+     * response arrives.
+     */
     private void sendWaiting() {
         while (conn != null && !waiting.isEmpty() && !full(conn)) {
             WaitingRequests.Waiting next = waiting.take();
@@ -333,7 +361,7 @@ final class BookieConnection {
         return failure == null ? null : failure.getMessage();
     }
 
-    /** Hears of one connection; one that came too late is closed and of no interest. */
+    /** Handles the events of one connection attempt, and ignores them once a later attempt has started. */
     private final class Attempt implements ConnHandler {
         private final int mine;
 
@@ -352,7 +380,7 @@ final class BookieConnection {
 
         @Override
         public void onWritable(Conn from, boolean writable) {
-            // callers bound what they have in flight by bytes: see addBytes
+            // Nothing to do: callers limit their own bytes in flight; see addBytes.
         }
 
         @Override
@@ -363,7 +391,7 @@ final class BookieConnection {
         }
     }
 
-    // ---- answers
+    // ---- responses
 
     private void onFrame(ByteBuf frame) {
         failures = 0;
@@ -396,11 +424,12 @@ final class BookieConnection {
         answered(pending, response);
     }
 
-    /** Whether {@code txnId} was sent and waits no more: it timed out, and its answer comes too late. */
+    /** Returns whether {@code txnId} belongs to a request that was sent and has since timed out. */
     private boolean late(long txnId) {
         for (Operation operation : Operation.values()) {
             if (sent.has(txnId, 0, operation)) {
-                return false; // answered with another operation
+                // The request is still pending, so the response has the wrong operation.
+                return false;
             }
         }
         return txnId > 0 && txnId <= lastId;
@@ -423,7 +452,7 @@ final class BookieConnection {
         if (pending == null) {
             String what = response.operation() + " of ledger " + response.ledgerId();
             response.release();
-            throw new MalformedFrameException("bookie %s answered what it was not asked: %s".formatted(bookie, what));
+            throw new MalformedFrameException("bookie %s sent a response that matches no request: %s".formatted(bookie, what));
         }
         if (pending.addBytes() > 0) {
             adds.answered(pending);
@@ -439,39 +468,45 @@ final class BookieConnection {
             return;
         }
         if (!pending.fits(response)) {
-            sent.put(pending); // fails with the connection, which the exception closes
+            // Keep the request pending. The exception closes the connection, which fails it.
+            sent.put(pending);
             String what = response.operation() + " of ledger " + response.ledgerId();
             response.release();
-            throw new MalformedFrameException("bookie %s answered %s to %s of ledger %d"
+            throw new MalformedFrameException("bookie %s responded with %s to %s of ledger %d"
                     .formatted(bookie, what, pending.operation, pending.ledgerId));
         }
         openAdds(-pending.settledBy(response));
         if (!pending.isLast(response)) {
-            sent.put(pending); // more is to come
+            // More responses will follow.
+            sent.put(pending);
         }
         pending.answer(bookie, response);
     }
 
     private void onClosed(@Nullable Throwable cause) {
-        metrics.connections.add(conn == null ? 0 : -1); // it may end before we are told that it was opened
+        // A connection can close before the connect callback has counted it.
+        metrics.connections.add(conn == null ? 0 : -1);
         if (!closed) {
             metrics.lost.increment();
         }
         conn = null;
         opening = false;
         attempt++;
-        boolean frameLimitKnown = entryBytesMax < Long.MAX_VALUE - ADD_HEAD_MAX; // then nothing too large was sent
+        // If the bookie's limit is known, no oversized frame was sent.
+        boolean frameLimitKnown = entryBytesMax < Long.MAX_VALUE - ADD_HEAD_MAX;
         boolean hungUp = !closed && givenUp == null && !(cause instanceof DaybookException) && !frameLimitKnown;
         trouble = "the connection was lost: " + why(cause);
         givenUp = null;
         if (!answering) {
-            delayNext(); // it brought no answer at all: not to be opened again at once
+            // The connection never received a response, so back off before reconnecting.
+            delayNext();
         }
         abandoned = 0;
         abandonedBytes = 0;
         List<WaitingRequests.Waiting> unsent = waiting.takeAll();
         List<Pending> lost = sent.removeAll();
-        lost.sort(Comparator.comparingInt(Pending::addBytes).reversed()); // what may be the reason is told first
+        // Report the largest add first, because it may have caused the disconnect.
+        lost.sort(Comparator.comparingInt(Pending::addBytes).reversed());
         int largest = lost.isEmpty() ? 0 : lost.get(0).addBytes();
         for (Pending pending : lost) {
             boolean suspect = hungUp && pending.addBytes() == largest;
@@ -481,7 +516,7 @@ final class BookieConnection {
                 fail(
                         pending,
                         new UnreachableException(
-                                true, suspect, "bookie %s gave no answer: %s".formatted(bookie, trouble), cause));
+                                true, suspect, "bookie %s did not respond: %s".formatted(bookie, trouble), cause));
             }
         }
         failUnsent(unsent, trouble);
@@ -497,7 +532,7 @@ final class BookieConnection {
         return cause == null ? "the bookie closed it" : cause.getMessage();
     }
 
-    // ---- time-outs
+    // ---- timeouts
 
     private void watch(long deadlineNanos) {
         if (timer != null) {
@@ -536,13 +571,13 @@ final class BookieConnection {
         if (next != none) {
             watch(next - now > 0 ? next : now + LOOK_AGAIN_NANOS);
         }
-        failUnsent(unsent, conn == null ? "no connection to it in time" : "too much else waits to be sent to it");
+        failUnsent(unsent, conn == null ? "timed out waiting for a connection" : "timed out behind other requests that are waiting to be sent");
         for (Pending pending : late) {
             pending.fail(
                     bookie,
                     new UnreachableException(
                             true,
-                            "bookie %s gave no answer to %s of ledger %d in time"
+                            "bookie %s did not respond to %s of ledger %d in time"
                                     .formatted(bookie, pending.operation, pending.ledgerId),
                             null));
         }
@@ -551,15 +586,16 @@ final class BookieConnection {
                 || abandonedBytes > config.queueSizeMax().bytes();
         if (conn != null && (silent || unanswered)) {
             givenUp = silent
-                    ? "nothing came over it for more than " + Durations.format(SILENCE_MAX)
-                    : "too many requests over it were never answered";
-            conn.close(); // the other side may be gone for good without a word: a new connection tells
+                    ? "nothing was received for more than " + Durations.format(SILENCE_MAX)
+                    : "too many requests never got a response";
+            // The peer may have vanished without closing the connection. Reconnecting will show that.
+            conn.close();
         }
     }
 
-    /** Closes the connection; what is in flight fails. */
+    /** Closes the connection and fails the requests in flight. */
     void close() {
-        Check.state(loop.inLoop(), "the connection with %s was closed from elsewhere than %s", bookie, loop);
+        Check.state(loop.inLoop(), "the connection with %s was closed from a thread other than %s", bookie, loop);
         closed = true;
         if (timer != null) {
             timer.cancel();

@@ -5,24 +5,33 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.BookieId;
 
-/** Knows where bookies are reached at the moment. */
+/** Looks up the current address and capabilities of a bookie. */
 @FunctionalInterface
 public interface BookieResolver {
 
-    /** The address of {@code bookie}; completes on {@code loop}, fails if the bookie is not registered. */
+    /**
+     * Resolves the address of {@code bookie}. The promise completes on {@code loop}, and fails if the bookie is not
+     * registered.
+     */
     Promise<HostPort> resolve(BookieId bookie, Loop loop);
 
-    /** Largest frame that {@code bookie} takes, in bytes, its length included, as far as is known; a larger one makes it close the connection. */
+    /**
+     * Returns the largest frame that {@code bookie} accepts, in bytes including the length prefix, or
+     * {@code Long.MAX_VALUE} if unknown. A larger frame makes the bookie close the connection.
+     */
     default long frameBytesMax(BookieId bookie) {
         return Long.MAX_VALUE;
     }
 
-    /** Whether {@code bookie} speaks TLS from the first byte, and nothing else. */
+    /** Returns whether {@code bookie} accepts only connections that use TLS from the first byte. */
     default boolean speaksTls(BookieId bookie) {
         return false;
     }
 
-    /** Whether {@code bookie} takes several adds in one frame; stock ones would close the connection. */
+    /**
+     * Returns whether {@code bookie} accepts several adds in one frame. Apache BookKeeper bookies would close the
+     * connection.
+     */
     default boolean takesGroups(BookieId bookie) {
         return false;
     }

@@ -10,62 +10,69 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All bookies as one loop reaches them. Belongs to that loop: called there, answers there, never inside the call.
+ * Sends requests to bookies on behalf of one loop. All calls must be made on that loop, and results are delivered
+ * there, never from inside the call.
  *
- * <p>Connections are opened when first needed and again after a failure; every call has a time-out. What became of a call that
- * failed is unknown, unless {@link UnreachableException#sent()} is false.
+ * <p>Connections are opened on demand and reopened after a failure. Every request has a timeout. The outcome of a
+ * failed request is unknown, unless {@link UnreachableException#sent()} is false.
  *
- * <p>Adds that are more than a connection can take at once wait in order, and have all their time from when they are sent. Callers bound what they have open.
+ * <p>Adds that do not fit into a connection's send queue wait in order, and their timeout starts when they are sent.
+ * Callers must limit their own adds in flight.
  */
 public interface Bookies {
 
     /**
-     * Sends {@code request} and completes with the answer of matching type. The request's tag is chosen here. Takes the request's buffers over; the receiver
-     * releases those of the response. Fails with {@link UnreachableException}. A late answer is dropped.
+     * Sends a request, and takes ownership of its buffers. The implementation chooses the request's tag.
+     *
+     * @return a promise of the response, whose buffers the caller must release; it fails with
+     *     {@link UnreachableException} if no response arrives in time
      */
-    <R extends Response> Promise<R> call(BookieId bookie, Request request, Class<R> answer, Duration timeout);
+    <R extends Response> Promise<R> call(BookieId bookie, Request request, Class<R> responseType, Duration timeout);
 
     /**
-     * As {@link #call}, but tells over which connection the answer came; always over v3. What a bookie answers before it syncs promises nothing once that
-     * connection is gone, and only over that one can it be asked to {@link #force} it (R106, R107, X9).
+     * Sends a request over v3 like {@link #call}, and also reports which connection carried the response. A response
+     * that a bookie sent before syncing can only be made durable by a {@link #force} on the same connection (R106,
+     * R107, X9).
      */
-    <R extends Response> Promise<Traced<R>> callTraced(
-            BookieId bookie, Request request, Class<R> answer, Duration timeout);
+    <R extends Response> Promise<Traced<R>> callTraced(BookieId bookie, Request request, Class<R> responseType, Duration timeout);
 
     /**
-     * Sends adds that travel together, the hot path of writers. A bookie that does not announce {@link BookieServiceInfo#GROUP_ADD} gets each entry by itself. Takes
-     * the group's buffers over; the group's tag is chosen here. If it throws, nothing was taken over.
+     * Sends a group of adds; this is the hot path of writers. A bookie that does not advertise
+     * {@link BookieServiceInfo#GROUP_ADD} receives one request per entry. Takes ownership of the group's buffers,
+     * unless it throws. The implementation chooses the tag.
      */
     void add(BookieId bookie, Request.GroupAdd group, Duration timeout, AddListener listener);
 
     /**
-     * Asks {@code bookie} to sync all adds and fences it has answered, over the very connection that brought the answers: fails, with nothing sent, if that
-     * one is gone, since the process behind another one may never have seen them (R107, X9, X23).
+     * Asks a bookie to sync all adds and fences that it has responded to. Fails without sending anything if the given
+     * connection is gone, because a new connection may lead to a restarted process that never saw those requests (R107,
+     * X9, X23).
      *
-     * @param connection as told by {@link #callTraced}
+     * @param connection a connection number from {@link #callTraced}
      */
     Promise<Response.Force> force(BookieId bookie, long ledgerId, int connection, Duration timeout);
 
     /**
-     * Bytes of adds to {@code bookie} that were sent and not answered, or wait to be sent. One that has timed out counts until its late answer
-     * comes or the connection is lost, since its bytes may still be queued.
+     * Returns the bytes of adds to {@code bookie} that are waiting to be sent or have no response yet. A timed-out add
+     * counts until its late response arrives or the connection is lost, because its bytes may still be queued.
      */
     long outstandingBytes(BookieId bookie);
 
     /**
-     * What a bookie answered, and over which connection.
+     * A response, with the connection that carried it.
      *
-     * @param answer the receiver's to release
-     * @param connection number of the connection; each that is opened to a bookie has another one
+     * @param response the response, which the receiver must release
+     * @param connection a number that is different for each connection to the bookie
      */
     record Traced<R extends Response>(R answer, int connection) {}
 
-    /** Told of the ends of the adds of a group. */
+    /** Receives the results of a group of adds. */
     interface AddListener {
 
         /**
-         * So ended the entries from the one at {@code from} to that before {@code to}, counted from 0: {@code failure} is null if a status came, otherwise
-         * the status is meaningless. Of each entry it is told once; in which pieces depends on the bookie.
+         * Reports the result of the group's entries from index {@code from} (inclusive) to {@code to} (exclusive). The
+         * status is only meaningful if {@code failure} is null. Each entry is reported exactly once, in ranges that
+         * depend on the bookie.
          */
         void onAdds(BookieId bookie, int from, int to, Status status, @Nullable UnreachableException failure);
     }

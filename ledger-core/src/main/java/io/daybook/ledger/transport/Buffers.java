@@ -3,17 +3,20 @@ package io.daybook.ledger.transport;
 import io.netty.buffer.PooledByteBufAllocator;
 
 /**
- * Where clients and bookies take the memory of their buffers.
+ * The buffer allocator of clients and bookies.
  *
- * <p>Netty's own default has chunks of 4 MiB. Answers of 1 MiB, of which some are always under way, fill and empty such a chunk again and again, and an empty
- * chunk goes back to the operating system, which clears every page that takes its place: a third of what a client did when it read old entries. In larger chunks
- * there is always something in use, and the next answer gets memory that was there already. Pages of a chunk that were never used cost nothing.
+ * <p>It uses larger chunks than Netty's default of 4 MiB. A steady flow of 1 MiB responses repeatedly fills and empties
+ * such a chunk. An empty chunk is returned to the operating system, which must zero the pages of its replacement; that
+ * can cost a third of a client's CPU time in catch-up reads. A larger chunk is rarely empty, so its memory is reused.
+ * Pages that are never used cost nothing.
  */
 public final class Buffers {
-    private static final int CHUNK_ORDER = 11; // 16 MiB: pages of 8 KiB doubled eleven times
-    private static final int CHUNKS_MIN = 6; // for which each arena shall have room in the memory that Java allows
+    // A chunk is 8 KiB << 11, which is 16 MiB.
+    private static final int CHUNK_ORDER = 11;
+    // The JVM's memory limit must leave space for this many chunks per arena.
+    private static final int CHUNKS_MIN = 6;
 
-    /** The pool, safe from any thread. Heap buffers are not pooled. */
+    /** The thread-safe pool. Heap buffers are not pooled. */
     public static final PooledByteBufAllocator POOL = new PooledByteBufAllocator(
             true,
             0,
@@ -26,7 +29,7 @@ public final class Buffers {
 
     private Buffers() {}
 
-    /** As many as Netty would have; fewer where memory is scarce. */
+    /** Returns Netty's default number of arenas, or fewer if memory is scarce. */
     private static int arenas() {
         long chunkBytes = (long) PooledByteBufAllocator.defaultPageSize() << CHUNK_ORDER;
         long affordable = Runtime.getRuntime().maxMemory() / chunkBytes / CHUNKS_MIN;

@@ -4,20 +4,20 @@ import io.daybook.base.metrics.Counter;
 import io.daybook.base.metrics.Gauge;
 import io.daybook.base.metrics.Metrics;
 
-/** What the connections of one loop to bookies count. Belongs to that loop. */
+/** The metrics of one loop's bookie connections. Updated only on that loop. */
 final class ConnectionMetrics {
     final Gauge connections;
 
-    /** Bytes of adds that no bookie has answered, also those that wait to be sent. */
+    /** The bytes of adds without a response, including those that are waiting to be sent. */
     final Gauge openAdds;
 
-    /** Attempts to connect that failed. */
+    /** Failed connection attempts. */
     final Counter unconnected;
 
-    /** Connections that ended otherwise than by our close. */
+    /** Connections that ended for a reason other than closing the client. */
     final Counter lost;
 
-    /** Requests without an answer in time. */
+    /** Requests that timed out. */
     final Counter unanswered;
 
     ConnectionMetrics(Metrics metrics) {

@@ -21,9 +21,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of one loop to all bookies: up to two for each, one per wire format.
+ * The connections of one loop to all bookies. Each bookie has up to two, one per version of the wire protocol.
  *
- * <p>Where v2 cannot tell two requests apart (the same operation on the same entry), the second goes over the bookie's v3 connection.
+ * <p>Version 2 cannot distinguish two concurrent requests for the same operation on the same entry, so the second one
+ * uses the bookie's v3 connection.
  */
 public final class ConnectionPool implements Bookies, AutoCloseable {
     private final Transport transport;
@@ -32,18 +33,20 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     private final PoolConfig config;
     private final ByteBufAllocator allocator = Buffers.POOL;
 
-    private final Map<BookieId, Lanes> bookies = new LinkedHashMap<>(); // this and below: the loop only
-    private @Nullable Lanes last; // the bookie asked last, often the next one too
+    // All mutable state is confined to the loop.
+    private final Map<BookieId, Lanes> bookies = new LinkedHashMap<>();
+    // Caches the most recently used bookie, which is often the next one too.
+    private @Nullable Lanes last;
     private final PassClock clock;
     private final ConnectionMetrics metrics;
     private boolean closed;
 
-    /** A pool of {@code loop}, which opens connections through {@code transport} as they are needed. */
+    /** Creates a pool for {@code loop}, which opens connections through {@code transport} on demand. */
     public ConnectionPool(Transport transport, Loop loop, BookieResolver resolver, PoolConfig config) {
         this(transport, loop, resolver, config, new Metrics());
     }
 
-    /** As the other; counts in {@code metrics}. */
+    /** Creates a pool that registers its metrics in {@code metrics}. */
     public ConnectionPool(Transport transport, Loop loop, BookieResolver resolver, PoolConfig config, Metrics metrics) {
         this.transport = transport;
         this.loop = loop;
@@ -53,7 +56,7 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         this.metrics = new ConnectionMetrics(metrics);
     }
 
-    /** The connections to one bookie. */
+    /** The two connections to one bookie. */
     private final class Lanes {
         private final BookieId bookie;
         private final BookieConnection v2;
@@ -81,7 +84,7 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         return promise;
     }
 
-    /** Whether an answer over v2 to {@code request} could be taken for that to another. */
+    /** Returns whether a v2 response to {@code request} could be confused with the response to a pending request. */
     private static boolean ambiguous(BookieConnection v2, Request request) {
         if (request instanceof Request.Read read) {
             return v2.taken(read.ledgerId(), read.entryId(), Operation.READ);
@@ -144,7 +147,7 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         return lanes == null ? 0 : lanes.v2.addBytes() + lanes.v3.addBytes();
     }
 
-    /** Closes all connections; what is in flight fails, later calls fail as not sent. */
+    /** Closes all connections. Requests in flight fail, and later requests fail without being sent. */
     @Override
     public void close() {
         loop.run(() -> {
@@ -175,6 +178,6 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     }
 
     private void checkLoop() {
-        Check.state(loop.inLoop(), "the bookies of %s were called from elsewhere", loop.name());
+        Check.state(loop.inLoop(), "the connection pool of %s was called from another thread", loop.name());
     }
 }

@@ -9,10 +9,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * An event loop whose tasks leave connections and timers their turn. Netty's own goes on with tasks for up to a second as long as new ones keep coming.
+ * A Netty event loop that does not let tasks starve I/O and timers. Netty's default loop keeps running tasks for up to
+ * a second while new ones keep arriving.
  */
 final class FairEventLoop extends SingleThreadIoEventLoop {
-    /** Rounds over the queued tasks before connections are looked at again, which costs a system call; timers have their turn in each. */
+    /**
+     * The number of rounds over the task queue between two polls for I/O, each of which costs a system call. Timers run
+     * in every round.
+     */
     private static final int ROUNDS = 4;
 
     private volatile Runnable onEnd = () -> {};
@@ -21,7 +25,7 @@ final class FairEventLoop extends SingleThreadIoEventLoop {
         super(group, executor, io);
     }
 
-    /** Runs {@code task} on this loop when it has ended. */
+    /** Sets a task that runs on this loop's thread when the loop terminates. */
     void onEnd(Runnable task) {
         onEnd = task;
     }
@@ -40,7 +44,7 @@ final class FairEventLoop extends SingleThreadIoEventLoop {
         return runScheduledAndExecutorTasks(ROUNDS);
     }
 
-    /** Some of them, each with a thread of {@code threads}. */
+    /** A group of fair event loops, each on its own thread. */
     static final class Group extends MultiThreadIoEventLoopGroup {
         Group(int count, ThreadFactory threads, IoHandlerFactory io) {
             super(count, threads, io);

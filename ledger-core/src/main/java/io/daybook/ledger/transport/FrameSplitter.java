@@ -7,28 +7,33 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the bytes of one connection into frames. Owns the beginning of a frame whose end has not come yet.
+ * Splits the bytes of one connection into length-prefixed frames.
  *
- * <p>Whole frames are slices of what was read. The beginning of a split frame is copied into a buffer that grows with what really
- * came; what its length announces counts only once an eighth of it has come and memory is ample. A length beyond the limit is refused
- * before anything else is done.
+ * <p>A complete frame is returned as a slice of the read buffer. A partial frame is copied into a buffer that this
+ * object owns, which grows with the bytes actually received. The declared length is allocated in full only when an
+ * eighth of it has arrived and enough memory is free, so a peer cannot reserve memory with a length alone. A length
+ * above the limit is rejected first.
  */
 final class FrameSplitter implements UnfinishedFrames.Holder {
     private static final int LENGTH_SIZE = 4;
     private static final int FIRST_CAPACITY = 256;
-    private static final int WHOLE_FROM = 8; // an eighth of a frame makes room for all of it, which saves moving it
+    // The whole frame is allocated once 1/8 of it has arrived, which avoids further copying.
+    private static final int WHOLE_FROM = 8;
 
     private final int capacityMax;
     private int frameSizeMax;
     private final ByteBufAllocator allocator;
     private final UnfinishedFrames unfinished;
     private final LongConsumer evicted;
-    private @Nullable ByteBuf begun; // length and first bytes of a frame
+    // The length prefix and first bytes of a partial frame.
+    private @Nullable ByteBuf begun;
 
     /**
-     * @param frameSizeMax most bytes of a frame, its length included
-     * @param unfinished counts what this one holds
-     * @param evicted told how many bytes were held when they had to be given up; the connection must end
+     * Creates a splitter.
+     *
+     * @param frameSizeMax the maximum frame size in bytes, including the length prefix
+     * @param unfinished accounts for the memory of partial frames
+     * @param evicted receives the size of a partial frame that was evicted, and must close the connection
      */
     FrameSplitter(int frameSizeMax, ByteBufAllocator allocator, UnfinishedFrames unfinished, LongConsumer evicted) {
         this.capacityMax = frameSizeMax + LENGTH_SIZE;
@@ -38,16 +43,16 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
         this.evicted = evicted;
     }
 
-    /** Takes no larger frames than this from the next one on; never more than at first. */
+    /** Sets the size limit for the following frames. It must not exceed the initial limit. */
     void frameSizeMax(int bytes) {
         frameSizeMax = bytes;
     }
 
     /**
-     * The next whole frame, null if more bytes are needed. Borrows {@code in} and moves its reader index; when null comes it has been read to its
-     * end. The frame is the caller's.
+     * Returns the next complete frame, which the caller owns, or null if more bytes are needed. Borrows {@code in} and
+     * advances its reader index; after null, {@code in} is fully consumed.
      *
-     * @throws TransportException if the next frame has a length that is not allowed
+     * @throws TransportException if the next frame has an invalid length
      */
     @Nullable
     ByteBuf next(ByteBuf in) {
@@ -98,7 +103,10 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
         return start.skipBytes(LENGTH_SIZE);
     }
 
-    /** Memory for the first {@code came} bytes of a frame of {@code size} bytes: all of it, or {@code least}, or what has come. */
+    /**
+     * Returns the capacity for a frame of {@code size} bytes of which {@code received} have arrived: the full size if
+     * that is justified, otherwise the larger of {@code received} and {@code minimum}.
+     */
     private int room(int came, int size, int least) {
         return (long) came * WHOLE_FROM >= size && unfinished.ample(size)
                 ? size
@@ -115,7 +123,7 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
         return length;
     }
 
-    /** Bytes held for a frame that has not come whole. */
+    /** Returns the memory held for a partial frame, in bytes. */
     int heldBytes() {
         return begun == null ? 0 : begun.capacity();
     }

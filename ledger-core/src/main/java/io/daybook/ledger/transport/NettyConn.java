@@ -18,20 +18,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+// Failed writes and closes are reported through onClosed.
 /**
- * One connection over a channel. Owns what was sent in the current pass and not yet given to the channel.
+ * A framed connection over a Netty channel. It owns the frames that were sent in the current loop pass until it writes
+ * them to the channel.
  *
- * <p>Small frames of a pass are copied one after the other into one buffer, large ones follow by reference; the channel is flushed once, when
- * the pass ends (and before, when very much has come together). What the operating system has not taken is counted by the memory it holds, not by its bytes, so that a peer
- * that does not read cannot hold many times what is allowed.
+ * <p>The small frames of a pass are copied into a shared buffer, and large ones are written by reference. The channel
+ * is flushed once at the end of the pass, or earlier if much data has accumulated. Data that the operating system has
+ * not accepted is counted by buffer capacity instead of by size, so that a peer that does not read cannot hold a
+ * multiple of the memory limit.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // of writes and closes: what became of them is told by onClosed
+@SuppressWarnings("FutureReturnValueIgnored")
 final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, UnsentFrames.Holder {
     private static final Logger LOG = LoggerFactory.getLogger(NettyConn.class);
 
     private static final int COPIED_BYTES_MAX = 8 << 10;
     private static final int CHUNK_SIZE_MIN = 512;
-    private static final int CHUNK_SIZE_MAX = 32 << 10; // the largest the pool keeps ready for a thread
+    // The largest buffer that the pool caches per thread.
+    private static final int CHUNK_SIZE_MAX = 32 << 10;
     private static final int FLUSH_BYTES = 256 << 10;
     private static final int QUEUE_HIGH_BYTES = 1 << 20;
     private static final int QUEUE_LOW_BYTES = 512 << 10;
@@ -46,13 +50,15 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     private final ByteBufAllocator allocator;
     private final Runnable passEnd = this::passEnd;
 
-    private @Nullable ConnHandler handler; // this and below: the loop only
+    // The mutable fields are confined to the loop.
+    private @Nullable ConnHandler handler;
     private boolean started;
     private boolean reading = true;
     private boolean closed;
     private boolean closedTold;
     private @Nullable Throwable cause;
-    private boolean secured; // or about to be
+    // Whether TLS is active or being started.
+    private boolean secured;
     private boolean nothingMoreInClear;
     private @Nullable String identity;
 
@@ -63,7 +69,8 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     private int chunkSize = CHUNK_SIZE_MIN;
     private long queuedBytes;
     private boolean writable = true;
-    private boolean backlog; // known to unsent
+    // Whether this connection is registered with UnsentFrames.
+    private boolean backlog;
 
     NettyConn(
             Channel channel,
@@ -83,7 +90,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         this.splitter = new FrameSplitter(frameSizeMax, allocator, unfinished, this::evicted);
     }
 
-    /** From now on frames go to {@code handler}; the channel begins to read. */
+    /** Starts reading from the channel and passing frames to {@code handler}. */
     void start(ConnHandler handler) {
         this.handler = handler;
         started = true;
@@ -111,7 +118,10 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         return identity;
     }
 
-    /** The connection is encrypted, and {@code peer} at the other end; null if it has shown no certificate. */
+    /**
+     * Records that TLS is established. {@code peer} is the identity in the peer's certificate, or null if it presented
+     * none.
+     */
     void secured(@Nullable String peer) {
         secured = true;
         identity = peer;
@@ -128,7 +138,8 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         secured = true;
         nothingMoreInClear = true;
         send(last);
-        flush(); // before there is anybody who would encrypt it
+        // Flush before the TLS handler is installed, so that this frame is sent in plaintext.
+        flush();
         layer.upgrade(channel, this, () -> {
             ConnHandler told = handler;
             if (!closed && told != null) {
@@ -143,7 +154,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         splitter.frameSizeMax(Math.min(bytes, frameSizeMax));
     }
 
-    // ---- out
+    // ---- sending
 
     @Override
     public void send(ByteBuf frame) {
@@ -184,7 +195,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         flushLater(4 + headSize + bodySize);
     }
 
-    /** The current chunk with room for {@code size} more bytes. */
+    /** Returns a chunk that has space for {@code size} more bytes. */
     private ByteBuf room(int size) {
         ByteBuf current = chunk;
         if (current != null && current.writableBytes() >= size) {
@@ -200,11 +211,11 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         return current;
     }
 
-    /** Sends {@code large} by reference after what is in the chunk. */
+    /** Writes {@code large} by reference, after the bytes that are already in the chunk. */
     private void pass(ByteBuf large) {
         ByteBuf before = chunk;
         if (before != null) {
-            // The rest of the chunk goes on being filled: a slice of it is sent now.
+            // Write the chunk's current content as a slice, and keep filling the rest of it.
             int from = before.readerIndex();
             int to = before.writerIndex();
             if (to > from) {
@@ -219,7 +230,8 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         if (full.isReadable()) {
             write(full, full.capacity());
         } else {
-            full.release(); // all of it went as slices
+            // Its whole content has already been written as slices.
+            full.release();
         }
     }
 
@@ -240,7 +252,8 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
             loop.afterPass(passEnd);
         }
         if (unflushedBytes >= FLUSH_BYTES) {
-            flush(); // so much is better on its way while the pass goes on
+            // Start sending a large amount of data without waiting for the end of the pass.
+            flush();
         }
     }
 
@@ -297,7 +310,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     public void evictUnsent(long heldBytes) {
         backlog = false;
         abort(new TransportException(
-                "the peer did not take %d bytes that it had asked for".formatted(heldBytes), null));
+                "the peer did not read %d bytes that it had requested".formatted(heldBytes), null));
     }
 
     private void tellWritable(boolean now) {
@@ -317,7 +330,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         return queuedBytes + (chunk == null ? 0 : chunk.readableBytes());
     }
 
-    // ---- in
+    // ---- receiving
 
     @Override
     public void reading(boolean on) {
@@ -341,26 +354,33 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
                     checkNothingFollows(in);
                 }
             }
-        } catch (Throwable failure) { // the outermost place of this connection
+        } catch (Throwable failure) {
+            // This is the connection's top-level exception handler.
             failed(failure);
         } finally {
             in.release();
         }
     }
 
-    /** What came in clear behind the request for TLS may be somebody else's, and would be taken for the peer's. */
+    /**
+     * Rejects plaintext that follows a STARTTLS request. An attacker could have injected it, and it would be attributed
+     * to the authenticated peer.
+     */
     private void checkNothingFollows(ByteBuf in) {
         nothingMoreInClear = false;
         if (in.isReadable()) {
             throw new TransportException(
-                    "%d bytes came in clear behind the request for TLS".formatted(in.readableBytes()), null);
+                    "%d bytes of plaintext followed the request to start TLS".formatted(in.readableBytes()), null);
         }
     }
 
-    /** The peer was too slow with a frame while others needed the room. */
+    /**
+     * Closes the connection, because the peer was too slow to complete a frame while other connections needed the
+     * memory.
+     */
     private void evicted(long heldBytes) {
         abort(new TransportException(
-                "the connection with %s was closed: it held %d bytes of a frame that did not come whole"
+                "the connection with %s was closed: it held %d bytes of an incomplete frame"
                         .formatted(peer, heldBytes),
                 null));
     }
@@ -368,17 +388,21 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     private void guarded(Runnable step) {
         try {
             step.run();
-        } catch (Throwable failure) { // the outermost place of this connection
+        } catch (Throwable failure) {
+            // This is the connection's top-level exception handler.
             failed(failure);
         }
     }
 
-    /** A refusal closes this connection only; a bug is logged too; a broken invariant ends the loop. */
+    /**
+     * Closes this connection after an exception. An unexpected exception is also logged, and a violated invariant or an
+     * {@link Error} also stops the loop.
+     */
     private void failed(Throwable failure) {
         if (failure instanceof BrokenInvariantException || failure instanceof Error) {
             loop.fail(failure);
         } else if (!(failure instanceof DaybookException)) {
-            LOG.error("The connection with {} is closed because of a failure that nothing handled", peer, failure);
+            LOG.error("closing the connection with {} because of an unhandled exception", peer, failure);
         }
         abort(failure);
     }
@@ -388,7 +412,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         abort(failure);
     }
 
-    // ---- end
+    // ---- closing
 
     @Override
     public void close() {
@@ -399,11 +423,12 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         try {
             loop.execute(this::closeNow);
         } catch (RejectedExecutionException loopIsGone) {
-            channel.close(); // and with the loop all its connections
+            // The loop has stopped, which closes all of its connections.
+            channel.close();
         }
     }
 
-    /** What was sent goes as far as the operating system takes it at once. */
+    /** Flushes and closes the channel. Data that the operating system does not accept immediately is dropped. */
     private void closeNow() {
         if (!closed) {
             flush();
@@ -440,7 +465,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     }
 
     private void checkLoop() {
-        Check.state(loop.inLoop(), "the connection with %s was used from elsewhere than %s", peer, loop);
+        Check.state(loop.inLoop(), "the connection with %s was used from a thread other than %s", peer, loop);
     }
 
     @Override

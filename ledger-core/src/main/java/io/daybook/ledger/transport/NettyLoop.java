@@ -11,13 +11,14 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A loop over an event loop that also serves connections, so that a request can be served without changing threads. Never blocks.
+ * A {@code Loop} on a Netty event loop. The same thread serves connections, so a request can be handled without a
+ * thread handoff. Tasks must not block.
  *
- * <p>A pass is one round over the ready connections, or over the tasks that were queued when it began: tasks have a queue of their own here,
- * because the event loop would go on for as long as tasks keep coming, and no output would be flushed meanwhile.
+ * <p>A <i>pass</i> is one round over the ready connections, or over the tasks that were queued when the round began.
+ * This class has its own task queue, because Netty would keep running newly arriving tasks without flushing any output.
  *
- * <p><b>Failure.</b> An exception that leaves a task ends the loop: the failure handler is told, later tasks are dropped, promises fail, and its
- * connections are closed.
+ * <p>An exception that escapes from a task stops the loop: the failure handler is called, later tasks are dropped, open
+ * promises fail, and the loop's connections are closed.
  */
 final class NettyLoop extends TaskLoop {
     private final FailureHandler failures;
@@ -26,7 +27,8 @@ final class NettyLoop extends TaskLoop {
     private final Runnable drain = this::drain;
     private final Runnable tail = this::tail;
     private volatile boolean failed;
-    private boolean afterPassAsked; // the loop only
+    // Confined to the loop.
+    private boolean afterPassAsked;
 
     NettyLoop(String name, Clock clock, FailureHandler failures, SingleThreadIoEventLoop events) {
         super(name, clock);
@@ -53,16 +55,19 @@ final class NettyLoop extends TaskLoop {
         }
     }
 
-    /** One pass over what is queued now; what comes meanwhile is for the next pass, after connections had their turn. */
+    /**
+     * Runs the tasks that are queued now. Tasks that arrive meanwhile run in the next pass, after I/O has been polled.
+     */
     private void drain() {
         runSubmitted();
         runAfterPass();
-        Threads.clearInterrupt(); // a stage that was interrupted leaves its mark, which is not for those of others
+        // A callback may have left the interrupt flag set, which must not affect later tasks.
+        Threads.clearInterrupt();
     }
 
     @Override
     public Timer schedule(long delayNanos, Runnable task) {
-        Check.argument(delayNanos >= 0, "a delay is 0 ns or more, not %d", delayNanos);
+        Check.argument(delayNanos >= 0, "the delay must be 0 ns or more, not %d", delayNanos);
         ScheduledFuture<?> future = events.schedule(() -> perform(task), delayNanos, TimeUnit.NANOSECONDS);
         return () -> future.cancel(false);
     }
@@ -93,13 +98,15 @@ final class NettyLoop extends TaskLoop {
         }
         try {
             task.run();
-        } catch (Throwable failure) { // the outermost place of this loop: nothing may go on after a bug
+        } catch (Throwable failure) {
+            // This is the loop's top-level exception handler. After a bug, no further task may run.
             fail(failure);
         }
     }
 
-    /** Ends the loop because of a bug; only on the loop. */
-    @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the end
+    /** Stops the loop because of a bug. Must be called on the loop. */
+    // No caller waits for the shutdown.
+    @SuppressWarnings("FutureReturnValueIgnored")
     void fail(Throwable failure) {
         if (!failed) {
             failed = true;
@@ -112,7 +119,7 @@ final class NettyLoop extends TaskLoop {
         }
     }
 
-    /** The event loop has ended; on its thread. */
+    /** Fails the open promises. Called on the event loop's thread when it terminates. */
     void ended() {
         promises.end(new RejectedExecutionException(name() + " is closed"));
     }

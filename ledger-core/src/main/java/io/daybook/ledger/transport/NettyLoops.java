@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The event loops of a process, on epoll where there is one and on the Java selector elsewhere. Close the transports
- * that use them first.
+ * The network event loops of a process. They use epoll if it is available, and Java NIO otherwise. Transports that use
+ * them must be closed first.
  *
  * @hidden
  */
@@ -51,12 +51,15 @@ public final class NettyLoops implements AutoCloseable {
         this.loops = new Loops(List.<Loop>copyOf(all));
     }
 
-    /** {@code count} running loops named {@code name-0}, {@code name-1}, … whose failures are logged. */
+    /** Starts {@code count} loops named {@code name-0}, {@code name-1} and so on, whose failures are logged. */
     public static NettyLoops start(String name, int count, Clock clock) {
         return start(name, count, clock, FailureHandler.logging());
     }
 
-    /** {@code count} running loops named {@code name-0}, {@code name-1}, …; {@code failures} is told of exceptions that end one. */
+    /**
+     * Starts {@code count} loops named {@code name-0}, {@code name-1} and so on. {@code failures} receives any
+     * exception that stops a loop.
+     */
     public static NettyLoops start(String name, int count, Clock clock, FailureHandler failures) {
         Check.argument(count >= 1, "at least one loop is needed, not %d", count);
         IoHandlerFactory io = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
@@ -71,40 +74,41 @@ public final class NettyLoops implements AutoCloseable {
         return new NettyLoops(group, List.copyOf(all));
     }
 
-    /** The loops to spread ledgers and streams over. */
+    /** Returns the loops over which ledgers and streams are distributed. */
     public Loops loops() {
         return loops;
     }
 
     /**
-     * Stops: what was queued before still runs. Returns when all threads have ended, but waits some seconds at most for one that is held in a stage; not to be
-     * called on one of the loops.
+     * Stops the loops after their queued tasks have run, and waits for their threads. If a callback blocks a loop, this
+     * gives up after a few seconds and logs a warning. Must not be called on one of the loops.
      */
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // waited for by the termination future
+    // The termination futures are awaited instead.
+    @SuppressWarnings("FutureReturnValueIgnored")
     public void close() {
-        Check.state(!onOne(), "a loop of %s cannot wait for its own end", all);
+        Check.state(!onOne(), "a loop of %s cannot wait for its own termination", all);
         group.shutdownGracefully(0, END_PATIENCE.toSeconds(), TimeUnit.SECONDS);
         Deadline deadline = Deadline.after(SystemClock.INSTANCE, END_PATIENCE.plusSeconds(1));
         for (NettyLoop loop : all) {
             long nanos = Math.max(0, deadline.remainingNanos(SystemClock.INSTANCE));
             if (!loop.events().terminationFuture().awaitUninterruptibly(nanos, TimeUnit.NANOSECONDS)) {
-                Throwable where = new Throwable("where " + loop.name() + " is");
+                Throwable where = new Throwable("current stack of " + loop.name());
                 where.setStackTrace(loop.events().threadProperties().stackTrace());
                 LOG.warn(
-                        "{} does not end: a stage that runs on it has not returned; let no stage wait, or give it an executor of your own",
+                        "{} does not stop because a callback on it has not returned; do not block in callbacks, or run them on your own executor",
                         loop.name(),
                         where);
             }
         }
     }
 
-    /** Begins to end all loops and waits for none; any thread, also one of theirs, where {@link #close} cannot be called. */
+    /** Starts stopping the loops without waiting. Unlike {@link #close}, this may be called on one of the loops. */
     public void shutDown() {
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
     }
 
-    /** Whether the caller is one of the loops. */
+    /** Returns whether the current thread is one of the loops. */
     boolean onOne() {
         for (NettyLoop loop : all) {
             if (loop.inLoop()) {
@@ -114,17 +118,17 @@ public final class NettyLoops implements AutoCloseable {
         return false;
     }
 
-    /** The loop where listeners live. */
+    /** Returns the loop that accepts connections. */
     NettyLoop first() {
         return all.get(0);
     }
 
-    /** All loops, in turn, for accepted connections. */
+    /** Returns the group that assigns accepted connections to the loops in turn. */
     EventLoopGroup group() {
         return group;
     }
 
-    /** Our loop over {@code events}. */
+    /** Returns the loop that wraps {@code events}. */
     NettyLoop of(EventLoop events) {
         for (NettyLoop loop : all) {
             if (loop.events() == events) {

@@ -44,31 +44,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frames over TCP: the real twin of the {@link Transport} seam.
+ * The production implementation of {@link Transport}: length-prefixed frames over TCP.
  *
- * <p>Loops given to it are those of its {@link NettyLoops}. Host names are looked up on a thread of its own, since that may block.
+ * <p>Every loop that is passed to it must belong to its {@link NettyLoops}. Host names are resolved on a separate
+ * thread, because resolution may block.
  *
  * @hidden
  */
 @Internal
-@SuppressWarnings("FutureReturnValueIgnored") // of closes, and of listeners that complete a promise themselves
+// The ignored futures are those of closes, and of operations whose listeners complete a promise.
+@SuppressWarnings("FutureReturnValueIgnored")
 public final class NettyTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
 
     private static final int READ_SIZE_FIRST = 8 << 10;
-    private static final int READ_SIZE_MAX = 256 << 10; // several groups of adds, so that few are split
+    // Large enough for several group adds, so that few frames span two reads.
+    private static final int READ_SIZE_MAX = 256 << 10;
     private static final int BACKLOG = 1024;
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
 
     private final NettyLoops loops;
     private final int frameSizeMax;
     private final int acceptedMax;
+    // The number of open inbound connections.
     private final AtomicInteger accepted =
-            new AtomicInteger(); // connections that others opened and that are open still
-    private final Set<Channel> channels = ConcurrentHashMap.newKeySet(); // any thread
-    private final ThreadLoop names; // any thread
-    private final @Nullable TlsLayer tls; // null: everything in clear
-    private final Map<Loop, Held> held; // each belongs to its loop
+            new AtomicInteger();
+    // Used from any thread.
+    private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
+    // Resolves host names. Used from any thread.
+    private final ThreadLoop names;
+    // Null if TLS is off.
+    private final @Nullable TlsLayer tls;
+    // Each value is confined to its loop.
+    private final Map<Loop, Held> held;
     private volatile boolean closed;
 
     private NettyTransport(
@@ -91,49 +99,61 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * A transport over {@code loops}, which it does not close.
+     * Creates a transport without TLS or connection limits. The transport does not close {@code loops}.
      *
-     * @param frameSizeMax most bytes of a frame, its 4-byte length included
+     * @param frameSizeMax the maximum frame size, including the 4-byte length prefix
      */
     public static NettyTransport open(NettyLoops loops, DataSize frameSizeMax) {
         return open(loops, frameSizeMax, TlsSettings.OFF);
     }
 
-    /** As {@link #open(NettyLoops, DataSize)}, with TLS to bookies; fails with TlsException if the files of {@code tls} cannot be used. */
+    /**
+     * Creates a transport with TLS settings and without connection limits.
+     *
+     * @throws io.daybook.base.tls.TlsException if the TLS files cannot be used
+     */
     public static NettyTransport open(NettyLoops loops, DataSize frameSizeMax, TlsSettings tls) {
         return open(loops, frameSizeMax, DataSize.bytes(Long.MAX_VALUE), Integer.MAX_VALUE, tls);
     }
 
-    /** As {@link #open(NettyLoops, DataSize, DataSize, int)}, for any number of connections. */
+    /**
+     * Creates a transport that limits the memory of partial and unsent frames to {@code heldMax}, but accepts any
+     * number of connections.
+     */
     public static NettyTransport open(NettyLoops loops, DataSize frameSizeMax, DataSize heldMax) {
         return open(loops, frameSizeMax, heldMax, Integer.MAX_VALUE);
     }
 
     /**
-     * A transport for peers that nobody vouches for.
+     * Creates a transport with limits that protect it from untrusted peers.
      *
-     * @param heldMax most bytes of frames that have not come whole, all connections together; beyond it the connections that have been longest at one frame are
-     *     closed. The same for frames that peers do not take, see {@link UnsentFrames}
-     * @param acceptedMax how many connections others may have open to it; acceptors decide who stays, but a burst could use up the files of the process before
-     *     their loops come to it: what is an eighth over this number is closed by the listener at once
+     * @param heldMax the total memory for partial frames; above it, the connections with the oldest partial frames are
+     *     closed. The same limit applies separately to frames that peers do not read; see {@link UnsentFrames}.
+     * @param acceptedMax the intended maximum of inbound connections. Acceptors enforce it, but a burst could exhaust
+     *     the process's file descriptors before they run, so the listener itself closes connections above 9/8 of this
+     *     number.
      */
     public static NettyTransport open(NettyLoops loops, DataSize frameSizeMax, DataSize heldMax, int acceptedMax) {
         return open(loops, frameSizeMax, heldMax, acceptedMax, TlsSettings.OFF);
     }
 
-    /** As the one before, with TLS in both directions; fails with TlsException if the files of {@code tls} cannot be used. */
+    /**
+     * Creates a transport with those limits, and with TLS settings for inbound and outbound connections.
+     *
+     * @throws io.daybook.base.tls.TlsException if the TLS files cannot be used
+     */
     public static NettyTransport open(
             NettyLoops loops, DataSize frameSizeMax, DataSize heldMax, int acceptedMax, TlsSettings tls) {
         Check.argument(
                 frameSizeMax.bytes() > 4 && frameSizeMax.bytes() <= 1 << 30,
-                "a frame limit is from 5B to 1GiB, not %s",
+                "the frame size limit must be from 5B to 1GiB, not %s",
                 frameSizeMax);
         TlsLayer layer = TlsLayer.open(tls, loops.first().name());
         ThreadLoop names = ThreadLoop.start(loops.first().name() + "-names", SystemClock.INSTANCE);
         return new NettyTransport(loops, frameSizeMax.intBytes(), heldMax.bytes(), burstMax(acceptedMax), names, layer);
     }
 
-    /** How many connections others can have open for a moment to a transport with this {@code acceptedMax}. */
+    /** Returns how many inbound connections can briefly be open on a transport with the given {@code acceptedMax}. */
     public static int burstMax(int acceptedMax) {
         return (int) Math.min(Integer.MAX_VALUE, acceptedMax + acceptedMax / 8L + 1);
     }
@@ -194,15 +214,19 @@ public final class NettyTransport implements Transport {
         if (tls == null && to.tls()) {
             Promise<Conn> refused = loop.promise();
             loop.run(() -> refused.completeExceptionally(new TransportException(
-                    "cannot connect to %s: it speaks only TLS; set client.tls.mode".formatted(to.address()), null)));
+                    "cannot connect to %s: it accepts only TLS; set client.tls.mode".formatted(to.address()), null)));
             return refused;
         }
         return connect(to.address(), to, loop, handler, timeout);
     }
 
-    /** @param peer null for a connection in clear */
+    /**
+     * Opens a connection.
+     *
+     * @param peer the bookie to authenticate with TLS, or null for a plaintext connection
+     */
     private Promise<Conn> connect(HostPort to, @Nullable Peer peer, Loop loop, ConnHandler handler, Duration timeout) {
-        Check.argument(!timeout.isNegative(), "a time-out is 0 or more, not %s", timeout);
+        Check.argument(!timeout.isNegative(), "the timeout must be 0 or more, not %s", timeout);
         Promise<Conn> promise = loop.promise();
         NettyLoop owner = (NettyLoop) loop;
         long deadline = owner.clock().nanos() + timeout.toNanos();
@@ -281,7 +305,8 @@ public final class NettyTransport implements Transport {
         Channel channel = done.channel();
         promise.whenComplete((conn, failure) -> {
             if (failure != null) {
-                channel.close(); // out of patience, too
+                // This also covers the connect timeout.
+                channel.close();
             }
         });
         layer.connect(channel, peer, failure -> {
@@ -306,7 +331,7 @@ public final class NettyTransport implements Transport {
         if (promise.isDone() || !track(done.channel()) || conn == null) {
             done.channel().close();
             promise.completeExceptionally(new TransportException(
-                    "cannot connect to %s: the connection was closed at once".formatted(to), null));
+                    "cannot connect to %s: the connection was closed immediately".formatted(to), null));
             return;
         }
         promise.complete(conn);
@@ -314,14 +339,17 @@ public final class NettyTransport implements Transport {
     }
 
     private NettyConn conn(Channel channel, NettyLoop loop, HostPort peer) {
-        Held its = Objects.requireNonNull(held.get(loop), "a loop of other loops than the transport's");
+        Held its = Objects.requireNonNull(held.get(loop), "the loop does not belong to this transport");
         return new NettyConn(channel, loop, peer, frameSizeMax, its.unfinished, its.unsent, tls);
     }
 
-    /** What the connections of one loop keep in memory for their peers. */
+    /** The memory accounting of one loop's connections. */
     private record Held(UnfinishedFrames unfinished, UnsentFrames unsent) {}
 
-    /** False if the transport is closed, and {@code channel} with it. */
+    /**
+     * Registers a channel to be closed with the transport. If the transport is already closed, closes the channel and
+     * returns false.
+     */
     private boolean track(Channel channel) {
         channels.add(channel);
         channel.closeFuture().addListener(gone -> channels.remove(channel));
@@ -336,7 +364,7 @@ public final class NettyTransport implements Transport {
         return new AdaptiveRecvByteBufAllocator(512, READ_SIZE_FIRST, READ_SIZE_MAX);
     }
 
-    /** Finds the address of a host; what is an address already needs no look-up and no other thread. */
+    /** Resolves a host. An IP address literal is handled on the current thread, and a name on the resolver thread. */
     private void resolve(HostPort at, Resolved then) {
         byte[] literal = NetUtil.createByteArrayFromIpAddressString(at.host());
         try {
@@ -361,13 +389,13 @@ public final class NettyTransport implements Transport {
         try {
             then.resolved(address, failure);
         } catch (RejectedExecutionException gone) {
-            LOG.debug("the loop that asked for {} has ended", at.host());
+            LOG.debug("the loop that was resolving {} has stopped", at.host());
         }
     }
 
     private static String reason(@Nullable Throwable failure) {
         if (failure instanceof UnknownHostException) {
-            return "there is no host of that name";
+            return "unknown host";
         }
         if (failure == null || failure.getMessage() == null) {
             return String.valueOf(failure);
@@ -390,11 +418,12 @@ public final class NettyTransport implements Transport {
         Deadline deadline = Deadline.after(SystemClock.INSTANCE, CLOSE_PATIENCE);
         channels.forEach(channel -> awaitClosed(channel, deadline));
         if (tls != null) {
-            tls.close(); // last: connections say farewell with its help
+            // Close TLS last, because the connections need it to send close_notify.
+            tls.close();
         }
     }
 
-    /** Waits until {@code channel} is closed, but never on a loop, nor for ever for one that is held. */
+    /** Waits until {@code channel} is closed or the deadline expires. Does not wait if called on one of the loops. */
     private void awaitClosed(Channel channel, Deadline deadline) {
         if (!loops.onOne() && !channel.eventLoop().isShuttingDown()) {
             long nanos = Math.max(0, deadline.remainingNanos(SystemClock.INSTANCE));
@@ -406,7 +435,7 @@ public final class NettyTransport implements Transport {
         void resolved(@Nullable InetSocketAddress address, @Nullable Throwable failure);
     }
 
-    /** Stands before Netty takes accepted connections in; on the listener's loop. */
+    /** Closes inbound connections above the limit before Netty registers them. Runs on the listener's loop. */
     private final class Entrance extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
@@ -422,11 +451,12 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Stands behind the handler with which Netty stops accepting for a second when that has failed, as it does without a free file, and says so once as long as it
-     * goes on. On the listener's loop.
+     * Logs one warning per series of accept failures, such as running out of file descriptors. It follows Netty's
+     * handler that pauses accepting for a second after a failure. Runs on the listener's loop.
      */
     private static final class AcceptFailures extends ChannelInboundHandlerAdapter {
-        private static final long OVER_NANOS = TimeUnit.SECONDS.toNanos(10); // without a failure
+        // A series has ended after this long without a failure.
+        private static final long OVER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
         private final HostPort at;
         private long lastNanos;
@@ -441,7 +471,7 @@ public final class NettyTransport implements Transport {
             long now = SystemClock.INSTANCE.nanos();
             if (!failed || now - lastNanos > OVER_NANOS) {
                 LOG.warn(
-                        "no connection can be accepted at {}: {}; it is tried again every second",
+                        "cannot accept connections at {}: {}; retrying every second",
                         at,
                         failure.getMessage());
             }
@@ -450,7 +480,7 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    /** Gives each accepted connection its loop and its handler. */
+    /** Sets up each accepted connection with its loop and its handler. */
     private final class Accepting extends ChannelInitializer<Channel> {
         private final Acceptor acceptor;
 
@@ -483,7 +513,7 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    /** An open listening address; its close waits for the loop, unless called on one. */
+    /** A listening socket. Closing it waits until the socket is closed, unless called on one of the loops. */
     private final class OpenListener implements Listener {
         private final Channel channel;
         private final HostPort address;

@@ -5,11 +5,11 @@ import io.daybook.ledger.protocol.Operation;
 import io.daybook.ledger.protocol.Response;
 
 /**
- * A request whose answer has not come. Immutable but for its key, which is set when it is sent, its deadline if it had to wait for that, and the fact
- * that nobody waits any more.
+ * A request that is waiting for its response.
  *
- * <p>What it waits for is told apart by two numbers and the operation: the transaction id over v3; ledger and entry, or the request id of a
- * batch read, over v2.
+ * <p>A response is matched by the operation and a key of two numbers. The key is the transaction id in v3. In v2 it is
+ * the ledger id and entry id, or the request id of a batch read. The key is set when the request is sent, and the
+ * deadline is restarted if an add had to wait for that.
  */
 abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     final Operation operation;
@@ -19,8 +19,9 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     long deadlineNanos;
     long keyA;
     long keyB;
-    boolean abandoned; // timed out, but an answer may come: it must meet nobody else, and an add's bytes count until
-    // then
+    // Whether the request has timed out. It stays registered so that a late response cannot be matched to another
+    // request, and an add's bytes count as in flight until then.
+    boolean abandoned;
 
     Pending(Operation operation, long ledgerId, long timeoutNanos) {
         this.operation = operation;
@@ -28,7 +29,7 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
         this.timeoutNanos = timeoutNanos;
     }
 
-    /** Gives it all its time, from now on. */
+    /** Starts the timeout at {@code nowNanos}. */
     void startsAt(long nowNanos) {
         deadlineNanos = nowNanos + timeoutNanos;
     }
@@ -38,28 +39,35 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
         keyB = b;
     }
 
-    /** Payload bytes of an add, as far as they are not answered; 0 for other requests. */
+    /** Returns the bytes of an add that have no response yet, or 0 for other requests. */
     abstract int addBytes();
 
-    /** How many of {@link #addBytes} {@code response}, which {@link #fits}, settles: all of them if nothing comes after it. Borrows. */
+    /**
+     * Returns how many of {@link #addBytes} a matching {@code response} accounts for, which is all of them if it is the
+     * last. Borrows the response.
+     */
     int settledBy(Response response) {
         return addBytes();
     }
 
-    /** It is being sent over the connection of this number, the only one that can bring the answer. */
+    /**
+     * Records the number of the connection that sends this request, which is the only one that can carry its response.
+     */
     void sentOver(int connection) {}
 
-    /** Whether {@code response}, which has the right key, can be the answer to this request. Borrows. */
+    /**
+     * Returns whether {@code response}, which has this request's key, is a valid response to it. Borrows the response.
+     */
     abstract boolean fits(Response response);
 
-    /** Whether nothing comes after {@code response}, which {@link #fits}. Borrows. */
+    /** Returns whether a matching {@code response} is the last one for this request. Borrows the response. */
     boolean isLast(Response response) {
         return true;
     }
 
-    /** The answer came, or a part of it. Takes {@code response} over. */
+    /** Delivers a response, which may be a partial one. Takes ownership of it. */
     abstract void answer(BookieId bookie, Response response);
 
-    /** No answer will come. */
+    /** Reports that no response will arrive. */
     abstract void fail(BookieId bookie, UnreachableException failure);
 }

@@ -5,11 +5,12 @@ import io.daybook.ledger.protocol.Operation;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 
-/** An entry of a group that was sent by itself, since its bookie takes no groups. */
+/** One entry of a group that was sent as a separate add, because its bookie does not support group adds. */
 final class PendingAdd extends Pending {
     private final long entryId;
     private final int bytes;
-    private final int index; // in the group
+    // The entry's index in the group.
+    private final int index;
     private final Bookies.AddListener listener;
 
     PendingAdd(long ledgerId, long entryId, int bytes, long timeoutNanos, int index, Bookies.AddListener listener) {

@@ -6,23 +6,24 @@ import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 
-/** A request with a promise. */
+/** A pending request whose response completes a promise. */
 final class PendingCall<R extends Response> extends Pending {
-    private final Request request; // for its ids: its buffers have been given to the connection
-    private final Class<R> answer;
+    // Kept only for its ids. Its buffers now belong to the connection.
+    private final Request request;
+    private final Class<R> responseType;
     private final Promise<R> promise;
     private final int addBytes;
     private int connection;
 
-    PendingCall(Request request, Class<R> answer, Promise<R> promise, long timeoutNanos) {
+    PendingCall(Request request, Class<R> responseType, Promise<R> promise, long timeoutNanos) {
         super(request.operation(), request.ledgerId(), timeoutNanos);
         this.request = request;
-        this.answer = answer;
+        this.responseType = responseType;
         this.promise = promise;
         this.addBytes = request instanceof Request.Add add ? add.body().readableBytes() : 0;
     }
 
-    /** Number of the connection it was sent over last; 0 if it was not sent. */
+    /** Returns the number of the connection that sent the request, or 0 if it was not sent. */
     int connection() {
         return connection;
     }
@@ -40,9 +41,9 @@ final class PendingCall<R extends Response> extends Pending {
     @Override
     boolean fits(Response response) {
         if (response instanceof Response.Plain plain) {
-            return answer == Response.Plain.class || plain.status() != Status.OK;
+            return responseType == Response.Plain.class || plain.status() != Status.OK;
         }
-        return answer.isInstance(response) && response.ledgerId() == ledgerId && fitsEntry(response);
+        return responseType.isInstance(response) && response.ledgerId() == ledgerId && fitsEntry(response);
     }
 
     private boolean fitsEntry(Response response) {
@@ -58,8 +59,8 @@ final class PendingCall<R extends Response> extends Pending {
 
     @Override
     void answer(BookieId bookie, Response response) {
-        Response typed = answer.isInstance(response) ? response : Response.refusing(request, response.status());
-        if (!promise.complete(answer.cast(typed))) {
+        Response typed = responseType.isInstance(response) ? response : Response.refusing(request, response.status());
+        if (!promise.complete(responseType.cast(typed))) {
             typed.release();
         }
     }

@@ -10,13 +10,19 @@ import io.daybook.ledger.protocol.Status;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/** Adds that were sent in one frame: one deadline, and answers that together tell of each entry once. */
+/**
+ * A pending group add. All entries share one deadline. The bookie may send several responses, which together report
+ * each entry once.
+ */
 final class PendingGroup extends Pending {
     private final int count;
     private final Bookies.AddListener listener;
-    private int open; // entries that no answer has told of
-    private int bytes; // of these, taking all for equally large
-    private @Nullable BitSet told; // null as long as none has
+    // The number of entries that no response has reported yet.
+    private int open;
+    // Their size, estimated as if all entries were equally large.
+    private int bytes;
+    // The entries that partial responses have reported. Null until there is a partial response.
+    private @Nullable BitSet told;
 
     PendingGroup(Request.GroupAdd group, long timeoutNanos, Bookies.AddListener listener) {
         super(Operation.GROUP_ADD, EntryGroup.firstLedger(group.entries()), timeoutNanos);
@@ -74,7 +80,8 @@ final class PendingGroup extends Pending {
         bytes -= settledBy(response);
         open -= outcomes.told();
         if (told != null) {
-            note(told, outcomes); // before anybody hears of it
+            // Update the state before the callbacks run.
+            note(told, outcomes);
         }
         int from = 0;
         for (int run = 0; run < outcomes.runs(); run++) {
@@ -105,7 +112,7 @@ final class PendingGroup extends Pending {
         open = 0;
     }
 
-    /** What a response says of each entry; null if it says one thing of all that are open. */
+    /** Returns the per-entry results of a response, or null if its one status applies to all unreported entries. */
     private static @Nullable AddOutcomes outcomes(Response response) {
         return response instanceof Response.GroupAdd group && group.status() == Status.OK ? group.outcomes() : null;
     }

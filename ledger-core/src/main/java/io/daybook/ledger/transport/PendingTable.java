@@ -7,11 +7,15 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The requests in flight on one connection by their keys: open addressing, so that an add costs no entry object. */
+/**
+ * A hash table of the requests in flight on one connection. It uses open addressing with linear probing, so that an
+ * insertion allocates no object.
+ */
 final class PendingTable {
     private static final int CAPACITY_MIN = 64;
 
-    private @Nullable Pending[] slots = new @Nullable Pending[CAPACITY_MIN]; // a power of two, at most half full
+    // The length is a power of two, and the table is at most half full.
+    private @Nullable Pending[] slots = new @Nullable Pending[CAPACITY_MIN];
     private int size;
 
     int size() {
@@ -22,7 +26,7 @@ final class PendingTable {
         return slots[find(keyA, keyB, operation)] != null;
     }
 
-    /** Adds a request under its key, which must be free. */
+    /** Adds a request. Its key must not be in use. */
     void put(Pending pending) {
         if (size * 2 >= slots.length) {
             resize(slots.length * 2);
@@ -31,7 +35,7 @@ final class PendingTable {
         size++;
     }
 
-    /** Takes the request with this key out, null if there is none. */
+    /** Removes and returns the request with this key, or returns null if there is none. */
     @Nullable
     Pending remove(long keyA, long keyB, Operation operation) {
         int at = find(keyA, keyB, operation);
@@ -42,7 +46,7 @@ final class PendingTable {
         return found;
     }
 
-    /** Takes all requests out for which {@code wanted} holds. */
+    /** Removes and returns all requests that match {@code filter}. */
     List<Pending> removeIf(Predicate<Pending> wanted) {
         List<Pending> removed = new ArrayList<>();
         for (Pending pending : slots) {
@@ -56,7 +60,7 @@ final class PendingTable {
         return removed;
     }
 
-    /** Takes all requests out. */
+    /** Removes and returns all requests. */
     List<Pending> removeAll() {
         List<Pending> removed = new ArrayList<>(size);
         for (Pending pending : slots) {
@@ -69,7 +73,9 @@ final class PendingTable {
         return removed;
     }
 
-    /** The earliest deadline of those that still wait, {@code none} if nobody does. */
+    /**
+     * Returns the earliest deadline among the requests that have not timed out, or {@code fallback} if none is earlier.
+     */
     long earliestDeadline(long none) {
         long earliest = none;
         for (Pending pending : slots) {
@@ -80,7 +86,7 @@ final class PendingTable {
         return earliest;
     }
 
-    /** Where the key is, or where it would go. */
+    /** Returns the index of the key, or of the free slot where it would be inserted. */
     private int find(long keyA, long keyB, Operation operation) {
         int mask = slots.length - 1;
         int at = home(keyA, keyB, mask);
@@ -98,7 +104,7 @@ final class PendingTable {
         return (int) (mixed >>> 40) & mask;
     }
 
-    /** Empties a slot and moves later ones of the same run up, so that none is cut off from its home. */
+    /** Clears a slot, and shifts later entries of the probe sequence back so that lookups still find them. */
     private void removeAt(int at) {
         int mask = slots.length - 1;
         int hole = at;

@@ -5,14 +5,14 @@ import io.daybook.base.error.Check;
 import java.time.Duration;
 
 /**
- * How a pool treats its connections.
+ * The settings of a {@link ConnectionPool}.
  *
- * @param wire which format for what
- * @param connectTimeout how long opening a connection may take, the look-up of its address included
- * @param queueSizeMax most bytes that are queued on one connection; what comes then waits for room. Adds do so without a bound of the pool's; of other requests
- *     so much may wait, and more is refused as certainly not sent
- * @param retryDelayMin how long a bookie is left alone after a failed attempt to connect; doubles with each further failure
- * @param retryDelayMax up to this
+ * @param wire which protocol version each kind of request uses
+ * @param connectTimeout how long opening a connection may take, including address resolution
+ * @param queueSizeMax the size of a connection's send queue, above which requests wait. The pool does not limit waiting
+ *     adds. Other waiting requests may take up this size again, and are then refused without being sent.
+ * @param retryDelayMin the backoff after a failed connection attempt, which doubles with each further failure
+ * @param retryDelayMax the maximum backoff
  */
 public record PoolConfig(
         WireChoice wire,
@@ -21,7 +21,7 @@ public record PoolConfig(
         Duration retryDelayMin,
         Duration retryDelayMax) {
 
-    /** v2 for the hot path, 3 s to connect, 64 MiB of queue, 50 ms to 5 s between attempts. */
+    /** Version 2 for the hot path, a 3 s connect timeout, a 64 MiB queue, and a backoff from 50 ms to 5 s. */
     public static final PoolConfig DEFAULT = of(WireChoice.V2_HOT);
 
     public PoolConfig {
@@ -33,12 +33,12 @@ public record PoolConfig(
                 retryDelayMin);
     }
 
-    /** The defaults with another choice of wire. */
+    /** Returns the defaults with the given protocol choice. */
     public static PoolConfig of(WireChoice wire) {
         return of(wire, DataSize.mebibytes(64));
     }
 
-    /** The defaults with another choice of wire and another bound of the queue. */
+    /** Returns the defaults with the given protocol choice and queue size. */
     public static PoolConfig of(WireChoice wire, DataSize queueSizeMax) {
         return new PoolConfig(wire, Duration.ofSeconds(3), queueSizeMax, Duration.ofMillis(50), Duration.ofSeconds(5));
     }

@@ -3,39 +3,42 @@ package io.daybook.ledger.transport;
 import io.daybook.base.exec.Loop;
 
 /**
- * How long a connection has owed a first sign of life: since the last frame came, or since a request was sent when none was in flight. Belongs
- * to the connection's loop; costs one look at the clock per pass that brings frames.
+ * Measures how long a connection has received nothing while it expects a response. The time counts from the last frame,
+ * or from a request that was sent when none was in flight. It reads the clock only once per loop pass that receives
+ * frames.
+ *
+ * <p>Thread safety: confined to the connection's loop.
  */
 final class Silence {
     private final Loop loop;
     private final Runnable passed = this::passed;
     private long sinceNanos;
-    private boolean heard; // in this pass
+    // Whether a frame was received in the current pass.
+    private boolean received;
 
     Silence(Loop loop) {
         this.loop = loop;
     }
 
-    /** A connection was opened, or the only request in flight is being sent. */
+    /** Restarts the timer, because the connection was opened or the only request in flight is being sent. */
     void begins() {
         sinceNanos = loop.clock().nanos();
     }
 
-    /** A frame came. */
+    /** Records that a frame was received. */
     void heard() {
-        if (!heard) {
-            heard = true;
+        if (!received) { received = true;
             loop.afterPass(passed);
         }
     }
 
     private void passed() {
-        heard = false;
+        received = false;
         begins();
     }
 
-    /** Whether it has lasted for {@code nanos} at {@code nowNanos}. */
+    /** Returns whether nothing has been received for at least {@code nanos} at time {@code nowNanos}. */
     boolean lasted(long nanos, long nowNanos) {
-        return !heard && nowNanos - sinceNanos >= nanos;
+        return !received && nowNanos - sinceNanos >= nanos;
     }
 }

@@ -19,8 +19,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts TLS under the connections of a transport, whether others open them or this process does. A handshake may take ten seconds in all, and the number of those under way
- * is bounded. Methods are called on the connection's loop.
+ * Adds TLS to the inbound and outbound connections of a transport. A handshake times out after ten seconds, and the
+ * number of concurrent inbound handshakes is limited. Methods must be called on the connection's loop.
  */
 final class TlsLayer implements AutoCloseable {
     private static final long HANDSHAKE_MILLIS_MAX = TimeUnit.SECONDS.toMillis(10);
@@ -35,7 +35,11 @@ final class TlsLayer implements AutoCloseable {
         this.contexts = contexts;
     }
 
-    /** Null if the mode is off. Fails with {@link io.daybook.base.tls.TlsException} if the files cannot be used. */
+    /**
+     * Creates the layer, or returns null if TLS is off.
+     *
+     * @throws io.daybook.base.tls.TlsException if the TLS files cannot be used
+     */
     static @Nullable TlsLayer open(TlsSettings settings, String name) {
         if (!settings.on()) {
             return null;
@@ -44,30 +48,31 @@ final class TlsLayer implements AutoCloseable {
         return new TlsLayer(settings.mode(), TlsContexts.open(settings.files().withOldVersions(old), name));
     }
 
-    /** Told once how it went: null, or why there is no encrypted connection. */
+    /** Called once with the result of a handshake: null on success, otherwise the failure. */
     private interface End extends Consumer<@Nullable Throwable> {}
 
-    // ---- connections that others open
+    // ---- inbound connections
 
-    /** Whether they must speak TLS from the first byte. */
+    /** Returns whether inbound connections must use TLS from the first byte. */
     boolean fromTheStart() {
         return mode == TlsMode.REQUIRED;
     }
 
-    /** Whether they may begin in clear and ask for TLS. */
+    /** Returns whether inbound connections may start in plaintext and then request TLS. */
     boolean takesUpgrades() {
         return mode == TlsMode.COMPATIBLE;
     }
 
     /**
-     * Expects a handshake with a certificate; {@code proved} follows before anything is read, else the connection is closed and {@code acceptor} told. A peer that closes before
-     * the handshake has ended here was never there, whatever it sent.
+     * Performs a server handshake that requires a client certificate. On success, runs {@code onAuthenticated} before
+     * any data is read. Otherwise closes the connection and notifies {@code acceptor}. If the peer disconnects before
+     * the handshake completes, any data that it sent is discarded.
      */
     void accept(Channel channel, NettyConn conn, Transport.Acceptor acceptor, Runnable proved) {
         HostPort peer = conn.peer();
         if (!unproven.enter(peer.host())) {
             acceptor.onRefused(
-                    peer, new TransportException("too many have not yet proved who they are, here or there", null));
+                    peer, new TransportException("too many unauthenticated connections, in total or from this address", null));
             channel.close();
             return;
         }
@@ -83,7 +88,10 @@ final class TlsLayer implements AutoCloseable {
         });
     }
 
-    /** The same for a connection that has begun in clear; whoever shows no certificate remains nobody. */
+    /**
+     * Performs a server handshake on a connection that started in plaintext. A peer that presents no certificate stays
+     * anonymous.
+     */
     void upgrade(Channel channel, NettyConn conn, Runnable secured) {
         serve(channel, false, (ssl, failure) -> {
             if (failure == null) {
@@ -110,12 +118,16 @@ final class TlsLayer implements AutoCloseable {
         ssl.setCloseNotifyFlushTimeoutMillis(FAREWELL_MILLIS_MAX);
         channel.pipeline().addFirst(new HandshakeEnd(ssl, end));
         channel.pipeline().addFirst(ssl);
-        channel.config().setAutoRead(true); // the connection has its own way once it starts
+        // The handshake needs to read. The connection controls reading once it has started.
+        channel.config().setAutoRead(true);
     }
 
-    // ---- connections that this process opens
+    // ---- outbound connections
 
-    /** Encrypts a connection to {@code peer} as far as the mode wants it; {@code end} is told once, with null if the connection can be used. */
+    /**
+     * Secures a connection to {@code peer} as the TLS mode requires. {@code callback} is called once, with null if the
+     * connection can be used.
+     */
     void connect(Channel channel, Transport.Peer peer, Consumer<@Nullable Throwable> end) {
         if (peer.tls()) {
             handshake(channel, peer, end::accept);
@@ -129,8 +141,8 @@ final class TlsLayer implements AutoCloseable {
             } else {
                 end.accept(new TransportException(
                         accepted == UpgradeRequest.Answer.REFUSED
-                                ? "it does not speak TLS, and tls.mode is required"
-                                : "it closed the connection when it was asked for TLS",
+                                ? "the bookie does not support TLS, and tls.mode is required"
+                                : "the bookie closed the connection in response to the request to start TLS",
                         null));
             }
         }));
@@ -147,23 +159,27 @@ final class TlsLayer implements AutoCloseable {
                 return;
             }
             X509Certificate shown = certificate(ssl);
-            String wrong = shown == null ? "it has shown no certificate" : wrongName(PeerName.of(shown), peer);
+            String wrong = shown == null ? "the bookie presented no certificate" : wrongName(PeerName.of(shown), peer);
             end.accept(wrong == null ? null : new TransportException(wrong, null));
         });
     }
 
-    /** What is wrong with {@code shown}, or null: a certificate without a name, as stock bookies have, was made for the host, and no more can be known. */
+    /**
+     * Returns why the certificate name {@code presented} does not match the expected bookie, or null if it does. A
+     * certificate without a Daybook name, such as that of an Apache BookKeeper bookie, is accepted, because only its
+     * host can be verified.
+     */
     private @Nullable String wrongName(@Nullable PeerName shown, Transport.Peer wanted) {
         if (shown == null) {
             return null;
         }
         PeerName own = contexts.credentials().name();
         if (!shown.kind().equals(PeerName.BOOKIE) || !shown.name().equals(wanted.id())) {
-            return "its certificate is that of %s".formatted(shown);
+            return "the bookie's certificate belongs to %s".formatted(shown);
         }
         return own == null || own.cluster().equals(shown.cluster())
                 ? null
-                : "its certificate is of cluster '%s', ours of '%s'".formatted(shown.cluster(), own.cluster());
+                : "the bookie's certificate belongs to cluster '%s', but this process belongs to '%s'".formatted(shown.cluster(), own.cluster());
     }
 
     // ---- certificates
@@ -195,7 +211,7 @@ final class TlsLayer implements AutoCloseable {
         contexts.close();
     }
 
-    /** Stands behind the handler of TLS until the handshake has ended, one way or another, and then leaves. */
+    /** A handler that follows the TLS handler, reports the result of the handshake, and then removes itself. */
     private static final class HandshakeEnd extends ChannelInboundHandlerAdapter {
         private final SslHandler ssl;
         private final Listener listener;
@@ -213,8 +229,7 @@ final class TlsLayer implements AutoCloseable {
 
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
-            if (event instanceof SslHandshakeCompletionEvent end) {
-                tell(end.cause());
+            if (event instanceof SslHandshakeCompletionEvent completion) { tell(completion.cause());
                 if (!context.isRemoved()) {
                     context.pipeline().remove(this);
                 }
@@ -225,7 +240,7 @@ final class TlsLayer implements AutoCloseable {
 
         @Override
         public void handlerRemoved(ChannelHandlerContext context) {
-            tell(new TransportException("the connection was closed before its end", null));
+            tell(new TransportException("the connection was closed during the handshake", null));
         }
 
         private void tell(@Nullable Throwable failure) {

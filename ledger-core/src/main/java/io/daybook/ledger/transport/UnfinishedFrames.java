@@ -5,20 +5,21 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The beginnings of frames that the connections of one loop hold, bounded in bytes: beyond the bound the connection that has been longest at one frame is
- * closed, so that peers which send slowly, or never finish, give way to those that do.
+ * Limits the memory that the connections of one loop hold for partially received frames. Above the limit, the
+ * connection with the oldest partial frame is closed, so that slow or stalled senders cannot block the others.
  *
- * <p>One frame is always let through, however small the bound. Belongs to its loop.
+ * <p>One partial frame is always allowed, however small the limit. Confined to one loop.
  */
 final class UnfinishedFrames {
     private final long bytesMax;
-    private final Map<Holder, Integer> held = new LinkedHashMap<>(); // bytes of each, the oldest first
+    // The bytes of each holder, ordered by the age of its partial frame, oldest first.
+    private final Map<Holder, Integer> held = new LinkedHashMap<>();
     private long bytes;
 
-    /** Whoever holds the beginning of a frame. */
+    /** A connection that holds a partial frame. */
     interface Holder {
 
-        /** Lets it go, and says {@link #ended}; the connection ends. */
+        /** Releases the partial frame, calls {@link #remove}, and closes the connection. */
         void evict(long heldBytes);
     }
 
@@ -26,14 +27,15 @@ final class UnfinishedFrames {
         this.bytesMax = bytesMax;
     }
 
-    /** Whether {@code more} bytes leave half of the room free. */
+    /** Returns whether half of the limit would remain free after allocating {@code more} bytes. */
     boolean ample(int more) {
         return bytes + more <= bytesMax / 2;
     }
 
-    /** {@code holder} now holds so many bytes. */
+    /** Records that {@code holder} now holds {@code heldBytes}, and evicts other holders if the limit is exceeded. */
     void holds(Holder holder, int now) {
-        Integer before = held.put(holder, now); // one that was there keeps its place
+        // An existing holder keeps its position in the order.
+        Integer before = held.put(holder, now);
         bytes += now - (before == null ? 0 : before);
         while (bytes > bytesMax && held.size() > 1) {
             Iterator<Map.Entry<Holder, Integer>> oldest = held.entrySet().iterator();
@@ -46,7 +48,7 @@ final class UnfinishedFrames {
         }
     }
 
-    /** {@code holder} holds nothing any more. */
+    /** Records that {@code holder} no longer has a partial frame. */
     void ended(Holder holder) {
         Integer before = held.remove(holder);
         if (before != null) {

@@ -8,18 +8,25 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Bounds the connections whose peers have not yet proved who they are: in all, and for each address they come from, so that one machine cannot take the places of
- * all others. How many may begin in a second is bounded for each address, too, since a handshake costs as much as thousands of appends. Of IPv6 the first 64 bits count, since a machine has all the others to itself. Safe from any thread.
+ * Limits the connections whose peers have not authenticated yet. There is a total limit, and a limit per source address
+ * so that one machine cannot use up the total. The rate of new connections per address is also limited, because a TLS
+ * handshake costs as much as thousands of appends. IPv6 addresses are grouped by their /64 prefix, because one machine
+ * usually controls the whole prefix.
+ *
+ * <p>Thread safety: safe from any thread.
  */
 public final class UnprovenLimit {
     private static final int MAX = 1_000;
     private static final int PER_SOURCE_MAX = 64;
-    private static final int PER_SECOND_MAX = 200; // from a source
+    // New connections per second from one source.
+    private static final int PER_SECOND_MAX = 200;
     private static final long SECOND_NANOS = 1_000_000_000;
 
     private final Clock clock;
-    private final Map<String, Integer> open = new TreeMap<>(); // guarded by this, as is all below
-    private final Map<String, Integer> begun = new TreeMap<>(); // in this second
+    // Unauthenticated connections per source. This and the following fields are guarded by this object's lock.
+    private final Map<String, Integer> open = new TreeMap<>();
+    // Connections per source that were started in the current second.
+    private final Map<String, Integer> begun = new TreeMap<>();
     private long secondBegan;
     private int all;
 
@@ -27,13 +34,16 @@ public final class UnprovenLimit {
         this(SystemClock.INSTANCE);
     }
 
-    /** @param clock tells seconds */
+    /** Creates a limit that measures its rate with {@code clock}. */
     public UnprovenLimit(Clock clock) {
         this.clock = clock;
         this.secondBegan = clock.nanos();
     }
 
-    /** Counts a connection from {@code address}; false, and nothing counted, if it is one too many. Else {@link #leave} must follow once. */
+    /**
+     * Counts a new connection from {@code address}. Returns false if that would exceed a limit. After true, the caller
+     * must call {@link #leave} exactly once.
+     */
     public synchronized boolean enter(String address) {
         String source = source(address);
         int its = open.getOrDefault(source, 0);
@@ -50,7 +60,7 @@ public final class UnprovenLimit {
         return true;
     }
 
-    /** The peer has proved who it is, or is gone. */
+    /** Stops counting a connection, because its peer has authenticated or disconnected. */
     public synchronized void leave(String address) {
         all--;
         open.computeIfPresent(source(address), (source, its) -> its == 1 ? null : its - 1);

@@ -4,19 +4,31 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
 
-/** A bookie gave no answer: not registered, no connection, connection lost, or too late. */
+/**
+ * A request got no response, because the bookie is not registered, the connection could not be opened or was lost, or
+ * the request timed out.
+ */
 public final class UnreachableException extends DaybookException {
     private static final long serialVersionUID = 1;
 
     private final boolean sent;
     private final boolean hungUp;
 
-    /** @param sent whether the request may have reached the bookie */
+    /**
+     * Creates the exception.
+     *
+     * @param sent whether the request may have reached the bookie
+     */
     public UnreachableException(boolean sent, String message, @Nullable Throwable cause) {
         this(sent, false, message, cause);
     }
 
-    /** @param hungUp see {@link #hungUp()} */
+    /**
+     * Creates the exception.
+     *
+     * @param sent whether the request may have reached the bookie
+     * @param possiblyOversized see {@link #possiblyOversized()}
+     */
     public UnreachableException(boolean sent, boolean hungUp, String message, @Nullable Throwable cause) {
         super(Advice.RETRY_ELSEWHERE, message, cause);
         this.sent = sent;
@@ -24,14 +36,15 @@ public final class UnreachableException extends DaybookException {
     }
 
     /**
-     * Whether the request may have been too large for the bookie: the connection was lost, the bookie does not announce which frames it takes, and owed no answer to a
-     * larger one. As likely the bookie has failed, or the network.
+     * Returns whether the request may have exceeded the bookie's frame size limit: the connection was lost, the bookie
+     * advertises no limit, and this was the largest request in flight. A bookie or network failure is an equally likely
+     * cause.
      */
     public boolean hungUp() {
         return hungUp;
     }
 
-    /** False if the request certainly never left. */
+    /** Returns false if the request was definitely not sent. */
     public boolean sent() {
         return sent;
     }

@@ -6,23 +6,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the connections of one loop have to send and their peers do not take, bounded in bytes. Beyond the bound, connections of which nothing was taken for a
- * second are closed, the one that stands still longest first; beyond twice the bound the others follow: a peer that does not read its answers must not take the
- * memory of those that do.
+ * Limits the memory that the connections of one loop hold for frames that their peers have not read, so that a peer
+ * that does not read its responses cannot starve the others.
  *
- * <p>One connection is always let through, however small the bound. Belongs to its loop.
+ * <p>Above the limit, connections that have made no progress for a second are closed, starting with the one that has
+ * been stalled longest. Above twice the limit, other connections are closed too. One connection is always allowed,
+ * however small the limit. Confined to one loop.
  */
 final class UnsentFrames {
     private static final long STILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final long bytesMax;
-    private final Map<Holder, Held> held = new LinkedHashMap<>(); // whose peer took something longest ago first
+    // Ordered by the time of the last progress, oldest first.
+    private final Map<Holder, Held> held = new LinkedHashMap<>();
     private long bytes;
 
-    /** A connection with frames to send. */
+    /** A connection with unsent frames. */
     interface Holder {
 
-        /** Lets them go; the connection ends. */
+        /** Drops the unsent frames and closes the connection. */
         void evictUnsent(long heldBytes);
     }
 
@@ -32,7 +34,10 @@ final class UnsentFrames {
         this.bytesMax = bytesMax;
     }
 
-    /** {@code holder} has so many bytes to send, more than 0, since it was given more. */
+    /**
+     * Records that the backlog of {@code holder} has grown to {@code backlogBytes}, which is above 0, and evicts
+     * connections if the limit is exceeded.
+     */
     void grew(Holder holder, long now, long nowNanos) {
         Held before = held.get(holder);
         put(holder, before, new Held(now, before == null ? nowNanos : before.takenNanos));
@@ -48,17 +53,21 @@ final class UnsentFrames {
         }
     }
 
-    /** The peer of {@code holder}, which is known here, took something; so many bytes are left, more than 0. */
+    /**
+     * Records that the peer of a registered {@code holder} has read some data, and that {@code backlogBytes}, which is
+     * above 0, remain.
+     */
     void taken(Holder holder, long now, long nowNanos) {
         put(holder, held.remove(holder), new Held(now, nowNanos));
     }
 
-    private void put(Holder holder, @Nullable Held before, Held now) {
-        held.put(holder, now); // one that is there keeps its place
-        bytes += now.bytes - (before == null ? 0 : before.bytes);
+    private void put(Holder holder, @Nullable Held before, Held after) {
+        // An existing holder keeps its position in the order.
+        held.put(holder, after);
+        bytes += after.bytes - (before == null ? 0 : before.bytes);
     }
 
-    /** {@code holder} has nothing to send any more. */
+    /** Records that {@code holder} has no backlog any more. */
     void ended(Holder holder) {
         Held before = held.remove(holder);
         if (before != null) {

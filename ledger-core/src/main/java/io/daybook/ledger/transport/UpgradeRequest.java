@@ -13,22 +13,26 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a bookie to go on in TLS, as BookKeeper's clients do, and leaves when it has answered. Owns the beginning of the answer. */
+/**
+ * A channel handler that sends BookKeeper's STARTTLS request to a bookie, reports the response, and then removes
+ * itself. It owns the partially received response.
+ */
 final class UpgradeRequest extends ChannelInboundHandlerAdapter {
     private static final int LENGTH_SIZE = 4;
-    private static final int ANSWER_BYTES_MAX = 256; // a header and a status
+    // The response consists only of a header and a status.
+    private static final int ANSWER_BYTES_MAX = 256;
 
     private final Consumer<Answer> listener;
     private @Nullable ByteBuf begun;
     private boolean told;
 
-    /** How a bookie takes it. */
+    /** The result of the request. */
     enum Answer {
-        /** It expects a handshake. */
+        /** The bookie expects a TLS handshake. */
         ACCEPTED,
-        /** It goes on in clear. */
+        /** The bookie continues in plaintext. */
         REFUSED,
-        /** It said nothing that makes sense, and the connection is of no use. */
+        /** No valid response arrived, and the connection is unusable. */
         NONE
     }
 
@@ -37,7 +41,8 @@ final class UpgradeRequest extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // a failure ends the connection
+    // A failed write closes the connection.
+    @SuppressWarnings("FutureReturnValueIgnored")
     public void handlerAdded(ChannelHandlerContext context) {
         ByteBuf request = WireV3.encode(new Request.StartTls(new Tag(Tag.V3, 0, 0)), context.alloc());
         begun = context.alloc().buffer(ANSWER_BYTES_MAX);
@@ -48,21 +53,22 @@ final class UpgradeRequest extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
-        ByteBuf answer = begun;
+        ByteBuf received = begun;
         try {
-            if (answer == null || answer.readableBytes() + in.readableBytes() > ANSWER_BYTES_MAX) {
+            if (received == null || received.readableBytes() + in.readableBytes() > ANSWER_BYTES_MAX) {
                 tell(context, Answer.NONE);
                 return;
             }
-            answer.writeBytes(in);
-            if (answer.readableBytes() < LENGTH_SIZE) {
+            received.writeBytes(in);
+            if (received.readableBytes() < LENGTH_SIZE) {
                 return;
             }
-            int missing = LENGTH_SIZE + answer.getInt(answer.readerIndex()) - answer.readableBytes();
+            int missing = LENGTH_SIZE + received.getInt(received.readerIndex()) - received.readableBytes();
             if (missing < 0) {
-                tell(context, Answer.NONE); // what follows in clear may be somebody else's
+                // Plaintext after the response could have been injected by an attacker.
+                tell(context, Answer.NONE);
             } else if (missing == 0) {
-                tell(context, read(answer.skipBytes(LENGTH_SIZE)));
+                tell(context, read(received.skipBytes(LENGTH_SIZE)));
             }
         } finally {
             in.release();

@@ -7,21 +7,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Requests that wait, in order, for their connection to be open and to have room. Owns their buffers until they are taken out. Belongs to one connection.
+ * The queue of requests that wait for their connection to open or to have space in its send queue. It owns their
+ * buffers until they are removed.
  *
- * <p>Adds are not bounded here: their writers' windows bound them.
+ * <p>Adds are not limited here, because the writers' windows limit them. Not thread-safe.
  */
 final class WaitingRequests {
-    /** What a request without an entry takes, about. */
+    /** The approximate size of a request other than an add. */
     private static final int REQUEST_BYTES = 64;
 
     private final boolean v3;
     private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
 
-    /** v2 only: keys that they will have. */
+    /** The keys of the waiting requests. Used only for v2. */
     private final PendingTable keys = new PendingTable();
 
-    /** Of those without an entry. */
+    /** The estimated size of the waiting requests other than adds. */
     private long bytes;
 
     record Waiting(Pending pending, Request request) {
@@ -42,7 +43,10 @@ final class WaitingRequests {
         return keys.has(ledgerId, entryId, operation);
     }
 
-    /** Adds a request at the end; false, and nothing happened, if those without an entry would take more than {@code bytesMax}. */
+    /**
+     * Appends a request. Returns false, without queuing it, if the requests other than adds would exceed
+     * {@code bytesMax}.
+     */
     boolean add(Pending pending, Request request, long bytesMax) {
         Waiting last = new Waiting(pending, request);
         if (!last.isAdd()) {
@@ -59,7 +63,7 @@ final class WaitingRequests {
         return true;
     }
 
-    /** Takes the first one out; there must be one. */
+    /** Removes and returns the first request. The queue must not be empty. */
     Waiting take() {
         Waiting first = queue.remove();
         taken(first);
@@ -74,9 +78,10 @@ final class WaitingRequests {
     }
 
     /**
-     * Takes those out whose time is over.
+     * Removes and returns the requests whose deadlines have passed.
      *
-     * @param connected whether they wait for room only: then adds stay, since those sent before them tell whether the bookie answers
+     * @param connected whether the connection is open. If so, adds stay queued with a new deadline, because the
+     *     timeouts of the adds ahead of them already detect an unresponsive bookie.
      */
     List<Waiting> takeLate(boolean connected, long nowNanos) {
         List<Waiting> late = new ArrayList<>();
@@ -94,7 +99,7 @@ final class WaitingRequests {
         return late;
     }
 
-    /** The earliest deadline, {@code none} if there is no earlier one. */
+    /** Returns the earliest deadline, or {@code fallback} if none is earlier. */
     long earliestDeadline(long none) {
         long earliest = none;
         for (Waiting waiting : queue) {
@@ -110,12 +115,12 @@ final class WaitingRequests {
         }
     }
 
-    /** Whether {@code request} is matched by its ledger and entry. */
+    /** Returns whether the response to {@code request} is matched by ledger id and entry id. */
     private boolean keyed(Request request) {
         return !v3 && !(request instanceof Request.BatchRead);
     }
 
-    /** The entry that {@code request} is about, as far as answers over v2 tell. */
+    /** Returns the entry id that a v2 response to {@code request} carries, or {@code Long.MIN_VALUE} if it has none. */
     static long entryId(Request request) {
         if (request instanceof Request.Add add) {
             return add.entryId();

@@ -3,14 +3,14 @@ package io.daybook.ledger.transport;
 import io.daybook.ledger.protocol.Operation;
 import io.daybook.ledger.protocol.Request;
 
-/** Which wire format a client speaks for what. */
+/** Selects the version of the wire protocol for each kind of request. */
 public enum WireChoice {
-    /** Adds, reads and batch reads over v2, which is cheaper; the rest over v3 on a connection of its own. */
+    /** Adds, reads and batch reads use v2, which is cheaper. Other requests use v3 on a separate connection. */
     V2_HOT,
-    /** Everything over v3 but batch reads, which exist in v2 only. */
+    /** All requests use v3, except batch reads, which exist only in v2. */
     V3;
 
-    /** Whether {@code request} goes over v3. */
+    /** Returns whether {@code request} uses v3. */
     boolean v3(Request request) {
         if (request.operation() == Operation.BATCH_READ) {
             return false;

@@ -1,9 +1,10 @@
 /**
- * Connections to bookies: {@link io.daybook.ledger.transport.Bookies} is what ledger handles see of them; {@code ConnectionPool} and {@code
- * BookieConnection} implement it over the {@code Transport} seam, and {@code NettyTransport} with {@code NettyLoops} is the real twin of that
- * seam and the only user of channels.
+ * Connections to bookies. Writers, readers and recoveries send requests through
+ * {@link io.daybook.ledger.transport.Bookies}, which {@code ConnectionPool} and {@code BookieConnection} implement on
+ * top of the {@code Transport} interface. {@code NettyTransport} and {@code NettyLoops} are the production
+ * implementation of that interface, and the only code that uses Netty channels.
  *
- * <p>A pool, its connections and the handles that use them belong to one loop.
+ * <p>A pool and its connections are confined to the same loop as their users.
  */
 @NullMarked
 package io.daybook.ledger.transport;
