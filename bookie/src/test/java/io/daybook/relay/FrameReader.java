@@ -108,7 +108,7 @@ final class FrameReader {
         } else if (answer instanceof Response.StridedRead strided) {
             entry = strided.firstEntry();
         } else if (answer instanceof Response.GroupAdd group) {
-            adds = group.outcomes().told();
+            adds = group.outcomes().reported();
         }
         Key key = new Key(v3, answer.operation(), a, b);
         Passing question = asked.get(key);

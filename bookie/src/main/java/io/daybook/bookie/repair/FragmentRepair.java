@@ -249,7 +249,7 @@ final class FragmentRepair {
 
     private void onObstacle(Job job, List<BookieId> lost, String obstacle, @Nullable BookieId refusing) {
         if (refusing != null) {
-            client.quarantine().admit(refusing, obstacle);
+            client.quarantine().add(refusing, obstacle);
         }
         // If a lost bookie has returned, the plan is different now.
         if (lost.stream().noneMatch(bookies::registered)) {

@@ -5,7 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.bookie.access.AccessFile;
 import io.daybook.bookie.access.AccessRules;
 import io.daybook.bookie.access.AuthProvider;
-import io.daybook.ledger.transport.UnprovenLimit;
+import io.daybook.ledger.transport.UnauthenticatedLimit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ record AccessControl(
         @Nullable Supplier<AccessRules> rules,
         LedgerNamespaces namespaces,
         @Nullable AuthProvider provider,
-        UnprovenLimit unproven,
+        UnauthenticatedLimit unproven,
         AuditLog audit) {
 
     /**
@@ -32,12 +32,12 @@ record AccessControl(
     static @Nullable AccessControl of(SecurityConfig config, Loop files) {
         if (!config.provesClients()) {
             return config.tls().on()
-                    ? new AccessControl(null, new LedgerNamespaces(), null, new UnprovenLimit(), new AuditLog())
+                    ? new AccessControl(null, new LedgerNamespaces(), null, new UnauthenticatedLimit(), new AuditLog())
                     : null;
         }
         AuthProvider provider = config.accessProvider() == null ? null : AuthProvider.named(config.accessProvider());
         Supplier<AccessRules> rules =
                 config.accessRules() == null ? () -> AccessRules.DEFAULT : AccessFile.open(config.accessRules(), files);
-        return new AccessControl(rules, new LedgerNamespaces(), provider, new UnprovenLimit(), new AuditLog());
+        return new AccessControl(rules, new LedgerNamespaces(), provider, new UnauthenticatedLimit(), new AuditLog());
     }
 }

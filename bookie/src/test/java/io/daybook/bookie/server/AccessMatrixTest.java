@@ -29,7 +29,7 @@ import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.protocol.WireV2;
-import io.daybook.ledger.transport.UnprovenLimit;
+import io.daybook.ledger.transport.UnauthenticatedLimit;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.ByteBuf;
@@ -184,7 +184,7 @@ final class AccessMatrixTest {
                         () -> rules,
                         namespaces,
                         new Credulous(),
-                        new UnprovenLimit(loops.all().get(0).clock()),
+                        new UnauthenticatedLimit(loops.all().get(0).clock()),
                         new AuditLog(denials::add)));
         Transport transport = node.transport(5 << 20, loops);
         Loop loop = loops.all().get(0);

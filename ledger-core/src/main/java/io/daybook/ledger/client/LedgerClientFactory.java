@@ -254,7 +254,7 @@ public final class LedgerClientFactory {
         }
 
         @Override
-        public boolean takesGroups(BookieId bookie) {
+        public boolean supportsGroupAdd(BookieId bookie) {
             return features.test(bookie, BookieServiceInfo.GROUP_ADD);
         }
     }

@@ -177,7 +177,11 @@ final class QuorumLedgerClient implements LedgerClient {
                                     if (done != null) {
                                         deliver(
                                                 QuorumReader.open(
-                                                        ledger, done.metadata(), password, done.decisions(), clientLoop),
+                                                        ledger,
+                                                        done.metadata(),
+                                                        password,
+                                                        done.decisions(),
+                                                        clientLoop),
                                                 result);
                                     } else {
                                         result.completeExceptionally(failure);

@@ -52,8 +52,7 @@ public record PlacementConfig(Policy policy, Strictness strictness, int domainsM
         return new PlacementConfig(
                 policy,
                 strictness.equals("require") ? Strictness.REQUIRE : Strictness.PREFER,
-                section.integer(
-                        "domains-min", DEFAULT.domainsMin, 1, DOMAINS_MAX));
+                section.integer("domains-min", DEFAULT.domainsMin, 1, DOMAINS_MAX));
     }
 
     /** Creates the configured policy. Each loop needs its own instance. */

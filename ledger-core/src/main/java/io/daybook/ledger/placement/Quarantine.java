@@ -20,41 +20,43 @@ public final class Quarantine {
     private static final int REASON_MAX = 200;
 
     private final Clock clock;
-    private final long stayNanos;
+    private final long initialNanos;
     private final long longestNanos;
-    private final Map<BookieId, Stay> members = new TreeMap<>();
+    private final Map<BookieId, Period> members = new TreeMap<>();
 
     /** Creates a quarantine with a fixed duration. A duration of zero disables it. */
-    public Quarantine(Clock clock, Duration stay) {
-        this(clock, stay, stay);
+    public Quarantine(Clock clock, Duration duration) {
+        this(clock, duration, duration);
     }
 
     /** Creates a quarantine that lasts {@code duration} at first, and up to {@code longest} after repeated failures. */
-    public Quarantine(Clock clock, Duration stay, Duration longest) {
+    public Quarantine(Clock clock, Duration duration, Duration longest) {
         this.clock = clock;
-        this.stayNanos = stay.toNanos();
+        this.initialNanos = duration.toNanos();
         this.longestNanos = longest.toNanos();
     }
 
     /**
      * Quarantines {@code bookie}, or restarts its quarantine. {@code why} appears in messages that explain a placement.
      */
-    public void admit(BookieId bookie, String why) {
+    public void add(BookieId bookie, String why) {
         long now = clock.nanos();
-        members.values().removeIf(its -> its.forgotten(now));
-        Stay last = members.get(bookie);
-        long stay = last == null ? stayNanos : last.over(now) ? Math.min(2 * last.nanos(), longestNanos) : last.nanos();
+        members.values().removeIf(period -> period.canBeForgotten(now));
+        Period last = members.get(bookie);
+        long duration = last == null
+                ? initialNanos
+                : last.expired(now) ? Math.min(2 * last.nanos(), longestNanos) : last.nanos();
         if (last == null && members.size() >= MEMBERS_MAX) {
-            leaveFirst(now);
+            evictSoonestExpiring(now);
         }
         String reason = why.length() <= REASON_MAX ? why : why.substring(0, REASON_MAX) + "…";
-        members.put(bookie, new Stay(now, stay, reason));
+        members.put(bookie, new Period(now, duration, reason));
     }
 
     /** Returns whether {@code bookie} is quarantined now. */
-    public boolean holds(BookieId bookie) {
-        Stay its = members.get(bookie);
-        return its != null && !its.over(clock.nanos());
+    public boolean contains(BookieId bookie) {
+        Period period = members.get(bookie);
+        return period != null && !period.expired(clock.nanos());
     }
 
     /**
@@ -63,23 +65,23 @@ public final class Quarantine {
      */
     public Map<BookieId, String> reasons() {
         long now = clock.nanos();
-        members.values().removeIf(its -> its.forgotten(now));
+        members.values().removeIf(period -> period.canBeForgotten(now));
         Map<BookieId, String> reasons = new TreeMap<>();
-        members.forEach((bookie, its) -> {
-            if (!its.over(now)) {
+        members.forEach((bookie, period) -> {
+            if (!period.expired(now)) {
                 reasons.put(
                         bookie,
                         "was quarantined %d s ago (%s)"
-                                .formatted(TimeUnit.NANOSECONDS.toSeconds(now - its.since()), its.why()));
+                                .formatted(TimeUnit.NANOSECONDS.toSeconds(now - period.since()), period.why()));
             }
         });
         return reasons;
     }
 
-    private void leaveFirst(long now) {
+    private void evictSoonestExpiring(long now) {
         BookieId first = null;
         long least = Long.MAX_VALUE;
-        for (Map.Entry<BookieId, Stay> member : members.entrySet()) {
+        for (Map.Entry<BookieId, Period> member : members.entrySet()) {
             long left = member.getValue().since() + member.getValue().nanos() - now;
             if (first == null || left < least) {
                 first = member.getKey();
@@ -90,12 +92,12 @@ public final class Quarantine {
     }
 
     /** One quarantine period. It is remembered for twice its duration, so that a repeated failure can be recognized. */
-    private record Stay(long since, long nanos, String why) {
-        boolean over(long now) {
+    private record Period(long since, long nanos, String why) {
+        boolean expired(long now) {
             return now - since >= nanos;
         }
 
-        boolean forgotten(long now) {
+        boolean canBeForgotten(long now) {
             return now - since >= 2 * nanos;
         }
     }

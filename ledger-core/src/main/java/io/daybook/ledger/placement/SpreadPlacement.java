@@ -61,14 +61,14 @@ public final class SpreadPlacement implements PlacementPolicy {
         }
         @Nullable BookieId[] members = new BookieId[wanted];
         if (!fill(replication, members, List.of(), eligible, candidates.topology())) {
-            TreeMap<String, Integer> places = new TreeMap<>();
+            TreeMap<String, Integer> countByDomain = new TreeMap<>();
             Map<BookieId, String> reasons = screened.reasons();
             for (BookieId bookie : eligible) {
                 String domain = candidates.topology().domain(bookie, kind);
-                places.merge(domain, 1, Integer::sum);
+                countByDomain.merge(domain, 1, Integer::sum);
                 reasons.put(bookie, "is in " + domain);
             }
-            return new Choice(List.of(), wanted, reasons, rule(replication, places.size(), eligible.size()));
+            return new Choice(List.of(), wanted, reasons, rule(replication, countByDomain.size(), eligible.size()));
         }
         List<BookieId> chosen = new ArrayList<>();
         for (BookieId member : members) {
@@ -112,7 +112,7 @@ public final class SpreadPlacement implements PlacementPolicy {
         }
         String rule = eligible.isEmpty()
                 ? ""
-                : "each write set must still span %d %s".formatted(floor(replication), kind.plural());
+                : "each write set must still span %d %s".formatted(requiredSpread(replication), kind.plural());
         return new Choice(chosen, slots.size(), reasons, rule);
     }
 
@@ -151,7 +151,7 @@ public final class SpreadPlacement implements PlacementPolicy {
             List<BookieId> before,
             List<BookieId> eligible,
             Topology topology) {
-        Numbering domains = new Numbering(members, topology);
+        DomainIndex domains = new DomainIndex(members, topology);
         // The eligible bookies of each domain, in weighted random order.
         Map<String, List<BookieId>> byDomain = new LinkedHashMap<>();
         for (BookieId bookie : new WeightedDraw<BookieId>(eligible, topology::weight, entropy).drawAll()) {
@@ -159,60 +159,59 @@ public final class SpreadPlacement implements PlacementPolicy {
                     .add(bookie);
         }
         // This many domains allow the same spread as an unlimited number.
-        int limit =
-                Math.max(SpreadSearch.DOMAINS_MAX, 2 * members.length);
+        int limit = Math.max(SpreadSearch.DOMAINS_MAX, 2 * members.length);
         List<Integer> order = new ArrayList<>();
-        List<List<BookieId>> rooms = new ArrayList<>();
+        List<List<BookieId>> bookiesByDomain = new ArrayList<>();
         for (String domain : byDomain.keySet()) {
             if (order.size() < limit || domains.knows(domain)) {
                 int number = domains.number(domain);
                 order.add(number);
-                while (rooms.size() <= number) {
-                    rooms.add(new ArrayList<>());
+                while (bookiesByDomain.size() <= number) {
+                    bookiesByDomain.add(new ArrayList<>());
                 }
-                rooms.set(number, byDomain.getOrDefault(domain, List.of()));
+                bookiesByDomain.set(number, byDomain.getOrDefault(domain, List.of()));
             }
         }
         for (int number = 0; number < domains.size(); number++) {
             // Add the domains that contain current members but no eligible bookie.
-            if (number >= rooms.size()) {
-                rooms.add(List.of());
+            if (number >= bookiesByDomain.size()) {
+                bookiesByDomain.add(List.of());
             }
             if (!order.contains(number)) {
                 order.add(number);
             }
         }
-        int[] room = rooms.stream().mapToInt(List::size).toArray();
+        int[] available = bookiesByDomain.stream().mapToInt(List::size).toArray();
         SpreadSearch search = new SpreadSearch(
                 replication.writeQuorum(),
                 domains.ofMembers(),
-                room,
+                available,
                 order.stream().mapToInt(Integer::intValue).toArray());
-        int[] found = search.best(floors(replication, before, topology));
+        int[] found = search.best(minimumSpreads(replication, before, topology));
         if (found == null) {
             return false;
         }
-        int[] taken = new int[room.length];
+        int[] taken = new int[available.length];
         for (int slot = 0; slot < members.length; slot++) {
             if (members[slot] == null) {
-                members[slot] = rooms.get(found[slot]).get(taken[found[slot]]++);
+                members[slot] = bookiesByDomain.get(found[slot]).get(taken[found[slot]]++);
             }
         }
         return true;
     }
 
     /** Returns the minimum number of domains for each write set, indexed by the write set's first slot. */
-    private int[] floors(Replication replication, List<BookieId> before, Topology topology) {
-        int[] floors = new int[replication.ensemble()];
-        for (int start = 0; start < floors.length && strictness == Strictness.REQUIRE; start++) {
-            floors[start] = before.isEmpty()
-                    ? floor(replication)
-                    : Math.min(floor(replication), spans(replication, before, start, topology));
+    private int[] minimumSpreads(Replication replication, List<BookieId> before, Topology topology) {
+        int[] minimumSpreads = new int[replication.ensemble()];
+        for (int start = 0; start < minimumSpreads.length && strictness == Strictness.REQUIRE; start++) {
+            minimumSpreads[start] = before.isEmpty()
+                    ? requiredSpread(replication)
+                    : Math.min(requiredSpread(replication), spans(replication, before, start, topology));
         }
-        return floors;
+        return minimumSpreads;
     }
 
-    private int floor(Replication replication) {
+    private int requiredSpread(Replication replication) {
         return Math.min(minimum, replication.writeQuorum());
     }
 
@@ -226,7 +225,7 @@ public final class SpreadPlacement implements PlacementPolicy {
 
     private String rule(Replication replication, int domains, int bookies) {
         return "each write set must span %d %s but the %d eligible bookies are in %d"
-                .formatted(floor(replication), kind.plural(), bookies, domains);
+                .formatted(requiredSpread(replication), kind.plural(), bookies, domains);
     }
 
     /** Explains why {@code bookie} was not chosen for any of the unfilled slots in {@code left}. */
@@ -241,11 +240,11 @@ public final class SpreadPlacement implements PlacementPolicy {
             for (int distance = 1; distance < replication.writeQuorum(); distance++) {
                 for (int other : new int[] {slot - distance, slot + distance}) {
                     int near = Math.floorMod(other, members.length);
-                    BookieId there = members[near];
-                    if (there != null
+                    BookieId neighbor = members[near];
+                    if (neighbor != null
                             && !left.contains(near)
-                            && topology.domain(there, kind).equals(domain)) {
-                        return "is in %s like slot %d (%s)".formatted(domain, near, there);
+                            && topology.domain(neighbor, kind).equals(domain)) {
+                        return "is in %s like slot %d (%s)".formatted(domain, near, neighbor);
                     }
                 }
             }
@@ -256,11 +255,11 @@ public final class SpreadPlacement implements PlacementPolicy {
     /**
      * Assigns consecutive numbers to the domains of one placement, starting with the domains of the current members.
      */
-    private final class Numbering {
+    private final class DomainIndex {
         private final Map<String, Integer> numbers = new TreeMap<>();
         private final int[] ofMembers;
 
-        Numbering(@Nullable BookieId[] members, Topology topology) {
+        DomainIndex(@Nullable BookieId[] members, Topology topology) {
             ofMembers = new int[members.length];
             for (int slot = 0; slot < members.length; slot++) {
                 BookieId member = members[slot];

@@ -28,7 +28,7 @@ final class SpreadSearch {
     // The tie-breaking preference of each domain; lower is better.
     private final int[] rank;
     // The number of unused bookies in each domain.
-    private final int[] room;
+    private final int[] available;
     // The number of slots that the search has assigned to each domain.
     private final int[] used;
     // The domain of each slot, or FREE.
@@ -36,11 +36,11 @@ final class SpreadSearch {
     // The number of distinct domains in each write set.
     private final int[] distinct;
     // The number of free slots in each write set.
-    private final int[] open;
+    private final int[] freeSlots;
     // The most domains that each write set could span on its own, or 0 if it has no free slot.
-    private final int[] cap;
+    private final int[] maxSpread;
     // The number of domains that each write set must span in the current attempt.
-    private final int[] need;
+    private final int[] requiredSpread;
     // The number of slots per write set and domain.
     private final int[][] members;
     // An upper bound on the sum of the spreads of all write sets.
@@ -48,7 +48,7 @@ final class SpreadSearch {
     private int stepsLeft = STEPS_MAX;
     // The current attempt gives up when stepsLeft falls to this value.
     private int attemptEnd;
-    private boolean roomFirst;
+    private boolean preferMostAvailable;
 
     /**
      * Creates a search.
@@ -58,44 +58,44 @@ final class SpreadSearch {
      * @param available the number of eligible bookies in each domain
      * @param order all domains, in order of preference
      */
-    SpreadSearch(int width, int[] fixed, int[] room, int[] order) {
+    SpreadSearch(int width, int[] fixed, int[] available, int[] order) {
         this.slots = fixed.length;
         this.width = width;
         this.sets = slots == width ? 1 : slots;
-        this.room = room.clone();
-        this.used = new int[room.length];
+        this.available = available.clone();
+        this.used = new int[available.length];
         this.placed = fixed.clone();
-        this.rank = new int[room.length];
+        this.rank = new int[available.length];
         for (int i = 0; i < order.length; i++) {
             rank[order[i]] = i;
         }
         this.distinct = new int[sets];
-        this.open = new int[sets];
-        this.cap = new int[sets];
-        this.need = new int[sets];
-        this.members = new int[sets][room.length];
+        this.freeSlots = new int[sets];
+        this.maxSpread = new int[sets];
+        this.requiredSpread = new int[sets];
+        this.members = new int[sets][available.length];
         for (int set = 0; set < sets; set++) {
-            survey(set);
+            initWriteSet(set);
         }
         this.reachable = reachable();
     }
 
-    private void survey(int set) {
+    private void initWriteSet(int set) {
         for (int i = 0; i < width; i++) {
             int domain = placed[(set + i) % slots];
             if (domain == FREE) {
-                open[set]++;
+                freeSlots[set]++;
             } else if (members[set][domain]++ == 0) {
                 distinct[set]++;
             }
         }
         int fresh = 0;
-        for (int domain = 0; domain < room.length; domain++) {
-            if (members[set][domain] == 0 && room[domain] > 0) {
+        for (int domain = 0; domain < available.length; domain++) {
+            if (members[set][domain] == 0 && available[domain] > 0) {
                 fresh++;
             }
         }
-        cap[set] = open[set] == 0 ? 0 : distinct[set] + Math.min(open[set], fresh);
+        maxSpread[set] = freeSlots[set] == 0 ? 0 : distinct[set] + Math.min(freeSlots[set], fresh);
     }
 
     /**
@@ -105,22 +105,22 @@ final class SpreadSearch {
      */
     int @Nullable [] best(int[] floors) {
         for (int set = 0; set < sets; set++) {
-            if (open[set] > 0 && cap[set] < floors[set]) {
+            if (freeSlots[set] > 0 && maxSpread[set] < floors[set]) {
                 return null;
             }
         }
-        for (int goal = Arrays.stream(cap).max().orElse(0); goal >= 0; goal--) {
+        for (int goal = Arrays.stream(maxSpread).max().orElse(0); goal >= 0; goal--) {
             // Whether this is the last goal to try, because a lower one would be disallowed or make no difference.
             boolean last = true;
             long sum = 0;
             for (int set = 0; set < sets; set++) {
-                int wanted = Math.min(goal, cap[set]);
-                need[set] = open[set] == 0 ? 0 : Math.max(floors[set], wanted);
-                last &= open[set] == 0 || wanted <= Math.max(1, floors[set]);
-                sum += need[set];
+                int wanted = Math.min(goal, maxSpread[set]);
+                requiredSpread[set] = freeSlots[set] == 0 ? 0 : Math.max(floors[set], wanted);
+                last &= freeSlots[set] == 0 || wanted <= Math.max(1, floors[set]);
+                sum += requiredSpread[set];
             }
             if (sum <= reachable) {
-                int descent = 2 * slots * room.length;
+                int descent = 2 * slots * available.length;
                 int spare = last ? 0 : 2 * descent;
                 if (attempt(false, Math.max(2_000, descent), spare)
                         || attempt(true, last ? stepsLeft : Math.max(20_000, 4 * descent), spare)) {
@@ -146,8 +146,8 @@ final class SpreadSearch {
         int whole = slots / width;
         long full = 0;
         int part = 0;
-        for (int domain = 0; domain < room.length; domain++) {
-            int uses = room[domain];
+        for (int domain = 0; domain < available.length; domain++) {
+            int uses = available[domain];
             for (int placedThere : placed) {
                 uses += placedThere == domain ? 1 : 0;
             }
@@ -159,8 +159,8 @@ final class SpreadSearch {
                 : full * width + Math.min(slots - full, part) * (long) (slots % width);
     }
 
-    private boolean attempt(boolean byRoom, int steps, int spare) {
-        roomFirst = byRoom;
+    private boolean attempt(boolean byAvailability, int steps, int spare) {
+        preferMostAvailable = byAvailability;
         attemptEnd = Math.max(spare, stepsLeft - steps);
         return place(0);
     }
@@ -174,10 +174,10 @@ final class SpreadSearch {
             return true;
         }
         // The sort keys, which have the domain number in their low 16 bits.
-        long[] tries = new long[room.length];
+        long[] tries = new long[available.length];
         int count = 0;
-        for (int domain = 0; domain < room.length; domain++) {
-            if (room[domain] > 0) {
+        for (int domain = 0; domain < available.length; domain++) {
+            if (available[domain] > 0) {
                 if (stepsLeft-- <= attemptEnd) {
                     return false;
                 }
@@ -204,36 +204,37 @@ final class SpreadSearch {
      * least used (or those with the most unused bookies), then the best ranked.
      */
     private long key(int slot, int domain) {
-        int stale = 0;
+        int repeats = 0;
         for (int i = 0; i < sets(slot); i++) {
             if (members[set(slot, i)][domain] > 0) {
-                stale++;
+                repeats++;
             }
         }
-        long second = roomFirst ? 0xFFFF - Math.min(room[domain], 0xFFFF) : Math.min(used[domain], 0xFFFF);
-        return (long) stale << 48 | second << 32 | (long) rank[domain] << 16 | domain;
+        long second =
+                preferMostAvailable ? 0xFFFF - Math.min(available[domain], 0xFFFF) : Math.min(used[domain], 0xFFFF);
+        return (long) repeats << 48 | second << 32 | (long) rank[domain] << 16 | domain;
     }
 
     /** Assigns {@code slot} to {@code domain} if {@code delta} is 1, or undoes that if it is -1. */
-    private void put(int slot, int domain, int by) {
+    private void put(int slot, int domain, int delta) {
         for (int i = 0; i < sets(slot); i++) {
             int set = set(slot, i);
-            open[set] -= by;
-            members[set][domain] += by;
-            if (members[set][domain] == (by > 0 ? 1 : 0)) {
-                distinct[set] += by;
+            freeSlots[set] -= delta;
+            members[set][domain] += delta;
+            if (members[set][domain] == (delta > 0 ? 1 : 0)) {
+                distinct[set] += delta;
             }
         }
-        placed[slot] = by > 0 ? domain : FREE;
-        room[domain] -= by;
-        used[domain] += by;
+        placed[slot] = delta > 0 ? domain : FREE;
+        available[domain] -= delta;
+        used[domain] += delta;
     }
 
     /** Returns whether the write sets that contain {@code slot} can still reach their required spread. */
     private boolean possible(int slot) {
         for (int i = 0; i < sets(slot); i++) {
             int set = set(slot, i);
-            if (distinct[set] + open[set] < need[set]) {
+            if (distinct[set] + freeSlots[set] < requiredSpread[set]) {
                 return false;
             }
         }

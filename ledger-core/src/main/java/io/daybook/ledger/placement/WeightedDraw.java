@@ -13,46 +13,46 @@ final class WeightedDraw<T> {
     private final Entropy entropy;
     // Must return 0 or more, and the same value on every call for an item.
     private final ToLongFunction<T> weights;
-    private final List<T> left;
+    private final List<T> remaining;
     private long total;
 
     WeightedDraw(List<T> items, ToLongFunction<T> weights, Entropy entropy) {
         this.entropy = entropy;
         this.weights = weights;
-        this.left = new ArrayList<>(items);
+        this.remaining = new ArrayList<>(items);
         for (T item : items) {
             total += weights.applyAsLong(item);
         }
     }
 
     boolean isEmpty() {
-        return left.isEmpty();
+        return remaining.isEmpty();
     }
 
     /** Removes and returns one of the remaining items, of which there must be at least one. */
     T draw() {
         boolean weighed = total > 0;
-        long at = Long.remainderUnsigned(entropy.nextLong() >>> 1, weighed ? total : left.size());
+        long at = Long.remainderUnsigned(entropy.nextLong() >>> 1, weighed ? total : remaining.size());
         int index = 0;
-        for (; index < left.size() - 1; index++) {
-            at -= weighed ? weights.applyAsLong(left.get(index)) : 1;
+        for (; index < remaining.size() - 1; index++) {
+            at -= weighed ? weights.applyAsLong(remaining.get(index)) : 1;
             if (at < 0) {
                 break;
             }
         }
-        T drawn = left.get(index);
+        T drawn = remaining.get(index);
         total -= weights.applyAsLong(drawn);
-        int last = left.size() - 1;
+        int last = remaining.size() - 1;
         // The order of the remaining items does not matter.
-        left.set(index, left.get(last));
-        left.remove(last);
+        remaining.set(index, remaining.get(last));
+        remaining.remove(last);
         return drawn;
     }
 
     /** Draws all remaining items, and returns them in the order drawn. */
     List<T> drawAll() {
-        List<T> order = new ArrayList<>(left.size());
-        while (!left.isEmpty()) {
+        List<T> order = new ArrayList<>(remaining.size());
+        while (!remaining.isEmpty()) {
             order.add(draw());
         }
         return order;

@@ -51,12 +51,12 @@ public final class AddOutcomes {
     }
 
     /** Returns the number of entries that have a status. */
-    public int told() {
-        int told = 0;
+    public int reported() {
+        int reported = 0;
         for (int run = 0; run < ends.length; run++) {
-            told += statuses[run] == null ? 0 : ends[run] - (run == 0 ? 0 : ends[run - 1]);
+            reported += statuses[run] == null ? 0 : ends[run] - (run == 0 ? 0 : ends[run - 1]);
         }
-        return told;
+        return reported;
     }
 
     public int runs() {

@@ -371,8 +371,7 @@ final class ColdMessages {
             return out.build();
         }
         response.release();
-        throw new IllegalArgumentException(
-                "this kind of " + response.operation() + " response does not exist in v3");
+        throw new IllegalArgumentException("this kind of " + response.operation() + " response does not exist in v3");
     }
 
     private static BKPacketHeader header(Tag tag, Operation operation, boolean withPriority) {

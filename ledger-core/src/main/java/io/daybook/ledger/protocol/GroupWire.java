@@ -14,7 +14,7 @@ final class GroupWire {
     static final int FIELD = 1001;
 
     /** A status code that means that another response reports these entries. */
-    private static final int OPEN = 1;
+    private static final int DEFERRED = 1;
 
     private GroupWire() {}
 
@@ -35,10 +35,10 @@ final class GroupWire {
         return out;
     }
 
-    private static ByteBuf head(Request.GroupAdd m, int room, ByteBufAllocator allocator) {
+    private static ByteBuf head(Request.GroupAdd m, int extraCapacity, ByteBufAllocator allocator) {
         int size = m.entries().readableBytes();
         int sub = ProtoOut.bytes(1, m.masterKey().length) + ProtoOut.number(2, m.count()) + ProtoOut.bytes(3, size);
-        ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, sub, sub - size + room, allocator);
+        ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, sub, sub - size + extraCapacity, allocator);
         ProtoOut.bytes(out, 1, m.masterKey());
         ProtoOut.number(out, 2, m.count());
         // This field is last, so that the entries can follow without being copied.
@@ -68,11 +68,11 @@ final class GroupWire {
     }
 
     private static int number(@Nullable Status status) {
-        return status == null ? OPEN : status.v3();
+        return status == null ? DEFERRED : status.v3();
     }
 
     private static @Nullable Status status(int number) {
-        return number == OPEN ? null : number == Status.OK.v3() ? Status.OK : Status.ofV3(number);
+        return number == DEFERRED ? null : number == Status.OK.v3() ? Status.OK : Status.ofV3(number);
     }
 
     /**

@@ -23,7 +23,7 @@ final class ProtoCursor {
     private int end;
 
     /** Positions the cursor on the bytes from {@code from} (inclusive) to {@code to} (exclusive). */
-    void over(ByteBuf frame, int from, int to) {
+    void reset(ByteBuf frame, int from, int to) {
         this.frame = frame;
         at = from;
         end = to;
@@ -31,7 +31,7 @@ final class ProtoCursor {
 
     /** Drops the reference to the frame. */
     void clear() {
-        over(Unpooled.EMPTY_BUFFER, 0, 0);
+        reset(Unpooled.EMPTY_BUFFER, 0, 0);
     }
 
     boolean more() {
@@ -56,7 +56,7 @@ final class ProtoCursor {
         long value = 0;
         for (int shift = 0; shift < 64; shift += 7) {
             if (at >= end) {
-                throw cut();
+                throw truncated();
             }
             byte b = frame.getByte(at++);
             value |= (long) (b & 0x7F) << shift;
@@ -74,13 +74,13 @@ final class ProtoCursor {
     int size() {
         int size = (int) varint();
         if (size < 0 || size > end - at) {
-            throw cut();
+            throw truncated();
         }
         return size;
     }
 
     /** Skips {@code count} bytes that are known to be available. */
-    void pass(int count) {
+    void advance(int count) {
         at += count;
     }
 
@@ -92,9 +92,9 @@ final class ProtoCursor {
     private void skip(int tag, int depth) {
         switch (tag & 7) {
             case VARINT -> varint();
-            case FIXED64 -> passChecked(8);
-            case BYTES -> pass(size());
-            case FIXED32 -> passChecked(4);
+            case FIXED64 -> advanceChecked(8);
+            case BYTES -> advance(size());
+            case FIXED32 -> advanceChecked(4);
             case START_GROUP -> skipGroup(tag >>> 3, depth + 1);
             default -> throw new MalformedFrameException("a v3 frame has a field of wire type " + (tag & 7));
         }
@@ -116,14 +116,14 @@ final class ProtoCursor {
         }
     }
 
-    private void passChecked(int count) {
+    private void advanceChecked(int count) {
         if (count > end - at) {
-            throw cut();
+            throw truncated();
         }
         at += count;
     }
 
-    private static MalformedFrameException cut() {
+    private static MalformedFrameException truncated() {
         return new MalformedFrameException("a v3 frame is cut short");
     }
 }

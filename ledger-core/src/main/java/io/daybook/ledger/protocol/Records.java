@@ -38,11 +38,11 @@ public final class Records {
         if (left == 0) {
             return false;
         }
-        int word = left < HEADER_BYTES ? 0 : records.getInt(at);
-        if (word >>> 28 != KIND_ENTRY || (word & LENGTH_MASK) > left - HEADER_BYTES) {
+        int header = left < HEADER_BYTES ? 0 : records.getInt(at);
+        if (header >>> 28 != KIND_ENTRY || (header & LENGTH_MASK) > left - HEADER_BYTES) {
             throw new MalformedFrameException("a strided read response contains a truncated or invalid record");
         }
-        length = word & LENGTH_MASK;
+        length = header & LENGTH_MASK;
         body = at + HEADER_BYTES;
         at = body + length;
         return true;

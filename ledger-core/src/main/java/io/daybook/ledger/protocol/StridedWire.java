@@ -47,7 +47,7 @@ final class StridedWire {
         return head(m, 0, allocator);
     }
 
-    private static ByteBuf head(Response.StridedRead m, int room, ByteBufAllocator allocator) {
+    private static ByteBuf head(Response.StridedRead m, int extraCapacity, ByteBufAllocator allocator) {
         ByteBuf records = m.records();
         int size = records == null ? 0 : records.readableBytes();
         int before = ProtoOut.number(1, m.status().v3())
@@ -55,7 +55,8 @@ final class StridedWire {
                 + ProtoOut.number(3, m.firstEntry())
                 + ProtoOut.number(4, m.count());
         int sub = before + (records == null ? 0 : ProtoOut.bytes(5, size));
-        ByteBuf out = WireV3.response(m.tag(), m.operation(), m.status(), FIELD, sub, sub - size + room, allocator);
+        ByteBuf out =
+                WireV3.response(m.tag(), m.operation(), m.status(), FIELD, sub, sub - size + extraCapacity, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.firstEntry());

@@ -57,19 +57,19 @@ final class V3Reader {
         Tag tag = new Tag(Tag.V3, txnId, priority);
         if (op == Operation.ADD && sub == ADD) {
             fields(frame, 0b0001_1000, 0b0010_0110);
-            need(0b0001_1110);
+            require(0b0001_1110);
             byte[] key = keys.read(frame, from[3], size[3]);
             boolean deferred = has(5) && (numbers[5] & 1) != 0;
             return new Request.Add(tag, numbers[1], numbers[2], key, body(frame, 4), flag == 1, deferred);
         }
         if (op == Operation.GROUP_ADD && sub == GROUP_ADD) {
             fields(frame, 0b0000_1010, 0b0000_0100);
-            need(0b0000_1110);
+            require(0b0000_1110);
             return group(tag, frame);
         }
         if (op == Operation.READ && sub == READ) {
             fields(frame, 0b0000_1000, 0b0011_0110);
-            need(0b0000_0110);
+            require(0b0000_0110);
             byte[] key = has(3) ? keys.read(frame, from[3], size[3]) : null;
             long timeout = has(5) ? Math.max(0, numbers[5]) : -1;
             long previous = has(4) ? numbers[4] : 0;
@@ -77,23 +77,23 @@ final class V3Reader {
         }
         if (op == Operation.WRITE_LAC && sub == WRITE_LAC) {
             fields(frame, 0b0001_1000, 0b0000_0110);
-            need(0b0001_1110);
+            require(0b0001_1110);
             byte[] key = keys.read(frame, from[3], size[3]);
             return new Request.WriteLac(tag, numbers[1], numbers[2], key, body(frame, 4));
         }
         if (op == Operation.READ_LAC && sub == READ_LAC) {
             fields(frame, 0, 0b0000_0010);
-            need(0b0000_0010);
+            require(0b0000_0010);
             return new Request.ReadLac(tag, numbers[1]);
         }
         if (op == Operation.FORCE && sub == FORCE) {
             fields(frame, 0, 0b0000_0010);
-            need(0b0000_0010);
+            require(0b0000_0010);
             return new Request.Force(tag, numbers[1]);
         }
         if (op == Operation.STRIDED_READ && sub == STRIDED_READ) {
             fields(frame, 0, 0b0011_1110);
-            need(0b0011_1110);
+            require(0b0011_1110);
             return strided(tag);
         }
         return null;
@@ -132,18 +132,18 @@ final class V3Reader {
         Tag tag = new Tag(Tag.V3, txnId, priority);
         if (op == Operation.ADD && sub == ADD) {
             fields(frame, 0, 0b0000_1110);
-            need(0b0000_1110);
+            require(0b0000_1110);
             return new Response.Add(tag, status(), numbers[2], numbers[3]);
         }
         if (op == Operation.GROUP_ADD && sub == GROUP_ADD) {
             fields(frame, 0b0000_0100, 0b0000_0010);
-            need(0b0000_0110);
-            cursor.over(frame, from[2], from[2] + size[2]);
+            require(0b0000_0110);
+            cursor.reset(frame, from[2], from[2] + size[2]);
             return new Response.GroupAdd(tag, status(), GroupWire.outcomes(cursor, size[2]));
         }
         if (op == Operation.READ && sub == READ) {
             fields(frame, 0b0001_0000, 0b0110_1110);
-            need(0b0000_1110);
+            require(0b0000_1110);
             long maxLac = has(5) ? numbers[5] : Response.Read.ABSENT;
             long updated = has(6) ? numbers[6] : Response.Read.ABSENT;
             long ledgerId = numbers[2];
@@ -153,24 +153,24 @@ final class V3Reader {
         }
         if (op == Operation.WRITE_LAC && sub == WRITE_LAC) {
             fields(frame, 0, 0b0000_0110);
-            need(0b0000_0110);
+            require(0b0000_0110);
             return new Response.WriteLac(tag, status(), numbers[2]);
         }
         if (op == Operation.READ_LAC && sub == READ_LAC) {
             fields(frame, 0b0001_1000, 0b0000_0110);
-            need(0b0000_0110);
+            require(0b0000_0110);
             ByteBuf lac = has(3) ? frame.retainedSlice(from[3], size[3]) : null;
             ByteBuf last = has(4) ? frame.retainedSlice(from[4], size[4]) : null;
             return new Response.ReadLac(tag, status(), numbers[2], lac, last);
         }
         if (op == Operation.FORCE && sub == FORCE) {
             fields(frame, 0, 0b0000_0110);
-            need(0b0000_0110);
+            require(0b0000_0110);
             return new Response.Force(tag, status(), numbers[2]);
         }
         if (op == Operation.STRIDED_READ && sub == STRIDED_READ) {
             fields(frame, 0b0010_0000, 0b0001_1110);
-            need(0b0001_1110);
+            require(0b0001_1110);
             long first = numbers[3];
             int count = (int) numbers[4];
             return new Response.StridedRead(tag, status(), numbers[2], first, count, has(5) ? body(frame, 5) : null);
@@ -183,7 +183,7 @@ final class V3Reader {
         headerFrom = -1;
         sub = 0;
         outerStatus = -1;
-        cursor.over(frame, frame.readerIndex(), frame.writerIndex());
+        cursor.reset(frame, frame.readerIndex(), frame.writerIndex());
         while (cursor.more()) {
             int tag = cursor.tag();
             int number = tag >>> 3;
@@ -194,7 +194,7 @@ final class V3Reader {
                 int length = cursor.size();
                 headerFrom = cursor.at();
                 headerTo = headerFrom + length;
-                cursor.pass(length);
+                cursor.advance(length);
             } else if (response && tag == (2 << 3 | ProtoCursor.VARINT)) {
                 outerStatus = (int) cursor.varint();
             } else if (isSub(number) && (tag & 7) == ProtoCursor.BYTES) {
@@ -205,7 +205,7 @@ final class V3Reader {
                 int length = cursor.size();
                 subFrom = cursor.at();
                 subTo = subFrom + length;
-                cursor.pass(length);
+                cursor.advance(length);
             } else {
                 cursor.skip(tag);
             }
@@ -225,7 +225,7 @@ final class V3Reader {
         operation = null;
         priority = 0;
         boolean hasTxnId = false;
-        cursor.over(frame, headerFrom, headerTo);
+        cursor.reset(frame, headerFrom, headerTo);
         while (cursor.more()) {
             int tag = cursor.tag();
             switch (tag) {
@@ -255,7 +255,7 @@ final class V3Reader {
     private void fields(ByteBuf frame, int bytes, int varints) {
         seen = 0;
         flag = 0;
-        cursor.over(frame, subFrom, subTo);
+        cursor.reset(frame, subFrom, subTo);
         while (cursor.more()) {
             int tag = cursor.tag();
             int number = tag >>> 3;
@@ -267,7 +267,7 @@ final class V3Reader {
             } else if (type == ProtoCursor.BYTES && (bytes & bit) != 0) {
                 size[number] = cursor.size();
                 from[number] = cursor.at();
-                cursor.pass(size[number]);
+                cursor.advance(size[number]);
                 seen |= bit;
             } else if (tag == 100 << 3) {
                 int value = (int) cursor.varint();
@@ -287,7 +287,7 @@ final class V3Reader {
         return (seen & 1 << number) != 0;
     }
 
-    private void need(int required) {
+    private void require(int required) {
         if ((seen & required) != required) {
             throw new MalformedFrameException(
                     "a v3 message lacks a required field: has 0x%x, needs 0x%x".formatted(seen, required));

@@ -17,7 +17,7 @@ import java.util.List;
 public final class WireV2 {
 
     /** The size of a response without an entry. */
-    public static final int ANSWER_SIZE = 24;
+    public static final int RESPONSE_SIZE = 24;
 
     private static final int FENCE = 0x0001;
     private static final int RECOVERY = 0x0002;
@@ -27,7 +27,7 @@ public final class WireV2 {
     private static final int READ_SIZE = HEADER_SIZE + 16;
     private static final int ADD_HEAD_SIZE = HEADER_SIZE + KeyCache.KEY_SIZE;
     private static final int BATCH_SIZE = READ_SIZE + 20;
-    private static final int BATCH_ANSWER_SIZE = ANSWER_SIZE + 8;
+    private static final int BATCH_RESPONSE_SIZE = RESPONSE_SIZE + 8;
 
     /**
      * An entry in a batch response has at least its two ids and its LAC. This bounds the number of entries in a frame.
@@ -112,13 +112,13 @@ public final class WireV2 {
     }
 
     static Request decodeRequest(ByteBuf frame, KeyCache keys) {
-        boolean passedOn = false;
+        boolean frameRetained = false;
         try {
             Request request = readRequest(frame, keys);
-            passedOn = request instanceof Request.Add;
+            frameRetained = request instanceof Request.Add;
             return request;
         } finally {
-            if (!passedOn) {
+            if (!frameRetained) {
                 frame.release();
             }
         }
@@ -126,7 +126,7 @@ public final class WireV2 {
 
     private static Request readRequest(ByteBuf frame, KeyCache keys) {
         int at = frame.readerIndex();
-        need(frame, HEADER_SIZE);
+        requireBytes(frame, HEADER_SIZE);
         int header = frame.getInt(at);
         int version = header >>> 24;
         int flags = version == 0 ? 0 : header & 0xFFFF;
@@ -134,7 +134,7 @@ public final class WireV2 {
         boolean fence = (flags & FENCE) != 0;
         switch (version == 0 ? header : header >>> 16 & 0xFF) {
             case 1 -> {
-                need(frame, ADD_HEAD_SIZE + 16);
+                requireBytes(frame, ADD_HEAD_SIZE + 16);
                 long ledgerId = frame.getLong(at + ADD_HEAD_SIZE);
                 long entryId = frame.getLong(at + ADD_HEAD_SIZE + 8);
                 if (version > 2) {
@@ -145,7 +145,7 @@ public final class WireV2 {
                 return new Request.Add(tag, ledgerId, entryId, key, frame, (flags & RECOVERY) != 0, false);
             }
             case 2 -> {
-                need(frame, READ_SIZE);
+                requireBytes(frame, READ_SIZE);
                 long ledgerId = frame.getLong(at + 4);
                 long entryId = frame.getLong(at + 12);
                 if (version > 2) {
@@ -160,7 +160,7 @@ public final class WireV2 {
                         tag, auth.getAuthPluginName(), auth.getPayload().toByteArray());
             }
             case 7 -> {
-                need(frame, BATCH_SIZE);
+                requireBytes(frame, BATCH_SIZE);
                 long ledgerId = frame.getLong(at + 4);
                 long first = frame.getLong(at + 12);
                 if (version > 2) {
@@ -178,7 +178,7 @@ public final class WireV2 {
     }
 
     private static byte[] key(ByteBuf frame, int offset, KeyCache keys) {
-        need(frame, offset + KeyCache.KEY_SIZE);
+        requireBytes(frame, offset + KeyCache.KEY_SIZE);
         return keys.read(frame, frame.readerIndex() + offset, KeyCache.KEY_SIZE);
     }
 
@@ -191,12 +191,13 @@ public final class WireV2 {
      */
     public static ByteBuf encode(Response response, ByteBufAllocator allocator) {
         if (response instanceof Response.Add add) {
-            return encodeAnswer(add.tag(), Operation.ADD, add.status(), add.ledgerId(), add.entryId(), allocator, 0);
+            return encodeResponseHead(
+                    add.tag(), Operation.ADD, add.status(), add.ledgerId(), add.entryId(), allocator, 0);
         }
         if (response instanceof Response.Read read) {
             ByteBuf body = read.status() == Status.OK ? read.body() : null;
             int size = body == null ? 0 : body.readableBytes();
-            ByteBuf out = encodeAnswer(
+            ByteBuf out = encodeResponseHead(
                     read.tag(), Operation.READ, read.status(), read.ledgerId(), read.entryId(), allocator, size);
             if (body != null) {
                 out.writeBytes(body, body.readerIndex(), size);
@@ -211,25 +212,24 @@ public final class WireV2 {
             return encodeAuth(auth.tag(), auth.pluginName(), auth.payload(), allocator);
         }
         response.release();
-        throw new IllegalArgumentException(
-                "this kind of " + response.operation() + " response does not exist in v2");
+        throw new IllegalArgumentException("this kind of " + response.operation() + " response does not exist in v2");
     }
 
     /** Encodes the part of a read response that precedes the entry. Without an entry, this is the whole response. */
     public static ByteBuf encodeReadHead(
             Tag tag, Status status, long ledgerId, long entryId, ByteBufAllocator allocator) {
-        return encodeAnswer(tag, Operation.READ, status, ledgerId, entryId, allocator, 0);
+        return encodeResponseHead(tag, Operation.READ, status, ledgerId, entryId, allocator, 0);
     }
 
-    private static ByteBuf encodeAnswer(
+    private static ByteBuf encodeResponseHead(
             Tag tag,
             Operation operation,
             Status status,
             long ledgerId,
             long entryId,
             ByteBufAllocator allocator,
-            int room) {
-        ByteBuf out = allocator.directBuffer(ANSWER_SIZE + room);
+            int extraCapacity) {
+        ByteBuf out = allocator.directBuffer(RESPONSE_SIZE + extraCapacity);
         writeHeader(out, tag.version(), operation, 0);
         return out.writeInt(status.v2()).writeLong(ledgerId).writeLong(entryId);
     }
@@ -241,7 +241,7 @@ public final class WireV2 {
         for (ByteBuf entry : entries) {
             copied += entry.readableBytes() < COPIED_ENTRY_BYTES ? entry.readableBytes() : 0;
         }
-        ByteBuf own = encodeAnswer(
+        ByteBuf own = encodeResponseHead(
                 batch.tag(),
                 Operation.BATCH_READ,
                 batch.status(),
@@ -280,42 +280,42 @@ public final class WireV2 {
     }
 
     /** Returns whether {@code frame} is an add response. Borrows the frame. */
-    public static boolean isAddAnswer(ByteBuf frame) {
-        return frame.readableBytes() == ANSWER_SIZE && frame.getByte(frame.readerIndex() + 1) == 1;
+    public static boolean isAddResponse(ByteBuf frame) {
+        return frame.readableBytes() == RESPONSE_SIZE && frame.getByte(frame.readerIndex() + 1) == 1;
     }
 
     /** Returns the status of an add response. Borrows the frame. */
-    public static Status answerStatus(ByteBuf frame) {
+    public static Status addResponseStatus(ByteBuf frame) {
         int rc = frame.getInt(frame.readerIndex() + 4);
         return rc == 0 ? Status.OK : Status.ofV2(rc);
     }
 
     /** Returns the ledger id of an add response. Borrows the frame. */
-    public static long answerLedgerId(ByteBuf frame) {
+    public static long addResponseLedgerId(ByteBuf frame) {
         return frame.getLong(frame.readerIndex() + 8);
     }
 
     /** Returns the entry id of an add response. Borrows the frame. */
-    public static long answerEntryId(ByteBuf frame) {
+    public static long addResponseEntryId(ByteBuf frame) {
         return frame.getLong(frame.readerIndex() + 16);
     }
 
     /** Decodes a response. */
     public static Response decodeResponse(ByteBuf frame) {
-        boolean passedOn = false;
+        boolean frameRetained = false;
         try {
             Response response = readResponse(frame);
-            passedOn = response instanceof Response.Read read && read.body() != null;
+            frameRetained = response instanceof Response.Read read && read.body() != null;
             return response;
         } finally {
-            if (!passedOn) {
+            if (!frameRetained) {
                 frame.release();
             }
         }
     }
 
     private static Response readResponse(ByteBuf frame) {
-        need(frame, HEADER_SIZE);
+        requireBytes(frame, HEADER_SIZE);
         int at = frame.readerIndex();
         int header = frame.getInt(at);
         int version = header >>> 24;
@@ -330,7 +330,7 @@ public final class WireV2 {
             throw new MalformedFrameException(
                     "a v2 response has header 0x%08x, whose operation does not exist in v2".formatted(header));
         }
-        need(frame, operation == 7 ? BATCH_ANSWER_SIZE : ANSWER_SIZE);
+        requireBytes(frame, operation == 7 ? BATCH_RESPONSE_SIZE : RESPONSE_SIZE);
         Status status = Status.ofV2(frame.getInt(at + 4));
         long ledgerId = frame.getLong(at + 8);
         long entryId = frame.getLong(at + 16);
@@ -339,7 +339,7 @@ public final class WireV2 {
         }
         if (operation == 7) {
             long requestId = frame.getLong(at + 24);
-            List<ByteBuf> entries = status == Status.OK ? entries(frame.skipBytes(BATCH_ANSWER_SIZE)) : List.of();
+            List<ByteBuf> entries = status == Status.OK ? entries(frame.skipBytes(BATCH_RESPONSE_SIZE)) : List.of();
             return new Response.BatchRead(tag, status, ledgerId, entryId, requestId, entries);
         }
         if (status == Status.OK) {
@@ -348,7 +348,7 @@ public final class WireV2 {
                     status,
                     ledgerId,
                     entryId,
-                    frame.skipBytes(ANSWER_SIZE),
+                    frame.skipBytes(RESPONSE_SIZE),
                     Response.Read.ABSENT,
                     Response.Read.ABSENT);
         }
@@ -401,7 +401,7 @@ public final class WireV2 {
         out.writeInt(version == 0 ? operation.v2() : version << 24 | operation.v2() << 16 | flags);
     }
 
-    private static void need(ByteBuf frame, int bytes) {
+    private static void requireBytes(ByteBuf frame, int bytes) {
         if (frame.readableBytes() < bytes) {
             throw new MalformedFrameException(
                     "a v2 frame of %d bytes is cut short, %d are needed".formatted(frame.readableBytes(), bytes));

@@ -31,18 +31,18 @@ public final class WireV3 {
     }
 
     static Request decodeRequest(ByteBuf frame, V3Reader reader) {
-        boolean passedOn = false;
+        boolean frameRetained = false;
         try {
             Request request = reader.request(frame);
             if (request == null) {
                 return ColdMessages.decodeRequest(frame);
             }
-            passedOn = request instanceof Request.Add
+            frameRetained = request instanceof Request.Add
                     || request instanceof Request.GroupAdd
                     || request instanceof Request.WriteLac;
             return request;
         } finally {
-            if (!passedOn) {
+            if (!frameRetained) {
                 frame.release();
             }
         }
@@ -54,17 +54,17 @@ public final class WireV3 {
     }
 
     static Response decodeResponse(ByteBuf frame, V3Reader reader) {
-        boolean passedOn = false;
+        boolean frameRetained = false;
         try {
             Response response = reader.response(frame);
             if (response == null) {
                 return ColdMessages.decodeResponse(frame);
             }
-            passedOn = (response instanceof Response.Read read && read.body() != null)
+            frameRetained = (response instanceof Response.Read read && read.body() != null)
                     || (response instanceof Response.StridedRead strided && strided.records() != null);
             return response;
         } finally {
-            if (!passedOn) {
+            if (!frameRetained) {
                 frame.release();
             }
         }
@@ -350,19 +350,30 @@ public final class WireV3 {
      * Allocates a buffer and writes everything that precedes the fields of the sub-message, whose size is {@code sub}.
      * The buffer has space for {@code extraCapacity} more bytes.
      */
-    static ByteBuf request(Tag tag, Operation operation, int field, int sub, int room, ByteBufAllocator allocator) {
+    static ByteBuf request(
+            Tag tag, Operation operation, int field, int sub, int extraCapacity, ByteBufAllocator allocator) {
         int header = headerSize(tag, operation, true);
-        ByteBuf out = allocator.directBuffer(ProtoOut.bytes(1, header) + ProtoOut.bytes(field, sub) - sub + room);
+        ByteBuf out =
+                allocator.directBuffer(ProtoOut.bytes(1, header) + ProtoOut.bytes(field, sub) - sub + extraCapacity);
         writeHeader(out, tag, operation, header, true);
         ProtoOut.bytesHead(out, field, sub);
         return out;
     }
 
     static ByteBuf response(
-            Tag tag, Operation operation, Status status, int field, int sub, int room, ByteBufAllocator allocator) {
+            Tag tag,
+            Operation operation,
+            Status status,
+            int field,
+            int sub,
+            int extraCapacity,
+            ByteBufAllocator allocator) {
         int header = headerSize(tag, operation, false);
-        ByteBuf out = allocator.directBuffer(
-                ProtoOut.bytes(1, header) + ProtoOut.number(2, status.v3()) + ProtoOut.bytes(field, sub) - sub + room);
+        ByteBuf out = allocator.directBuffer(ProtoOut.bytes(1, header)
+                + ProtoOut.number(2, status.v3())
+                + ProtoOut.bytes(field, sub)
+                - sub
+                + extraCapacity);
         writeHeader(out, tag, operation, header, false);
         ProtoOut.number(out, 2, status.v3());
         ProtoOut.bytesHead(out, field, sub);

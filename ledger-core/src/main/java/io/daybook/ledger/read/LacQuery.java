@@ -64,14 +64,20 @@ final class LacQuery {
      *     query; if there is none, one valid response is enough once all bookies have responded or failed.
      */
     static Promise<Long> start(
-            LedgerId ledger, LedgerMetadata metadata, long known, EntryDigest digest, ClientLoop clientLoop, Loop loop) {
+            LedgerId ledger,
+            LedgerMetadata metadata,
+            long known,
+            EntryDigest digest,
+            ClientLoop clientLoop,
+            Loop loop) {
         LacQuery query = new LacQuery(ledger, metadata.replication(), known, digest, clientLoop);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value());
         List<BookieId> bookies = metadata.lastFragment().bookies();
         for (int i = 0; i < bookies.size(); i++) {
             int slot = i;
             Futures.whenDone(
-                    clientLoop.bookies()
+                    clientLoop
+                            .bookies()
                             .call(
                                     bookies.get(slot),
                                     request,
@@ -83,14 +89,11 @@ final class LacQuery {
         return query.result;
     }
 
-    private void onResponse(int slot, BookieId bookie, Response.@Nullable ReadLac response, @Nullable Throwable failure) {
+    private void onResponse(
+            int slot, BookieId bookie, Response.@Nullable ReadLac response, @Nullable Throwable failure) {
         responses++;
         if (response == null) {
-            LOG.debug(
-                    "ledger={} bookie={} did not return its LAC: {}",
-                    ledger,
-                    bookie,
-                    String.valueOf(failure));
+            LOG.debug("ledger={} bookie={} did not return its LAC: {}", ledger, bookie, String.valueOf(failure));
         } else if (response.status() == Status.OK || response.status().certainNegative()) {
             if (verifyAndMerge(bookie, response)) {
                 covered |= 1L << slot;
@@ -99,7 +102,8 @@ final class LacQuery {
             response.release();
         }
         boolean last = responses == replication.ensemble();
-        boolean enough = known == FULL_COVERAGE ? replication.covers(covered) : highestLac > known || last && covered != 0;
+        boolean enough =
+                known == FULL_COVERAGE ? replication.covers(covered) : highestLac > known || last && covered != 0;
         if (enough) {
             // Later responses complete the promise again, which has no effect.
             result.complete(highestLac);

@@ -49,7 +49,11 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     private boolean handleClosed;
 
     private QuorumReader(
-            LedgerId ledger, Versioned<LedgerMetadata> initial, Password password, String decisions, ClientLoop clientLoop) {
+            LedgerId ledger,
+            Versioned<LedgerMetadata> initial,
+            Password password,
+            String decisions,
+            ClientLoop clientLoop) {
         this.ledger = ledger;
         this.decisions = decisions;
         this.clientLoop = clientLoop;
@@ -63,7 +67,11 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     /** Opens a reader with the given ledger metadata. Must be called on the loop of {@code clientLoop}. */
     public static QuorumReader open(
-            LedgerId ledger, Versioned<LedgerMetadata> initial, Password password, String decisions, ClientLoop clientLoop) {
+            LedgerId ledger,
+            Versioned<LedgerMetadata> initial,
+            Password password,
+            String decisions,
+            ClientLoop clientLoop) {
         QuorumReader reader = new QuorumReader(ledger, initial, password, decisions, clientLoop);
         clientLoop.register(reader);
         reader.tail.start();
@@ -117,14 +125,15 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
             return;
         }
         long known = firstHigherSuffices ? lastAddConfirmed() : LacQuery.FULL_COVERAGE;
-        Futures.whenDone(LacQuery.start(ledger, metadata(), known, digest, clientLoop, loop), loop, (found, queryFailure) -> {
-            if (found == null) {
-                result.completeExceptionally(queryFailure);
-            } else {
-                tail.advanceLacAndNotify(found);
-                result.complete(lastAddConfirmed());
-            }
-        });
+        Futures.whenDone(
+                LacQuery.start(ledger, metadata(), known, digest, clientLoop, loop), loop, (found, queryFailure) -> {
+                    if (found == null) {
+                        result.completeExceptionally(queryFailure);
+                    } else {
+                        tail.advanceLacAndNotify(found);
+                        result.complete(lastAddConfirmed());
+                    }
+                });
     }
 
     @Override
@@ -246,7 +255,10 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     private static void checkRange(long first, long last) {
         Check.argument(first >= 0 && first <= last, "entries %s to %s are not a valid range", first, last);
         Check.argument(
-                last - first < 1 << 24, "entries %s to %s are too many for one read; read them in smaller ranges", first, last);
+                last - first < 1 << 24,
+                "entries %s to %s are too many for one read; read them in smaller ranges",
+                first,
+                last);
     }
 
     private LedgerException noSuchEntry(long entry) {

@@ -140,7 +140,9 @@ final class RangeReader {
         }
         requesting = true;
         while (!result.isDone()
-                && (entriesInFlight == 0 || entriesInFlight * estimatedEntryBytes() < config.readAhead().bytes())) {
+                && (entriesInFlight == 0
+                        || entriesInFlight * estimatedEntryBytes()
+                                < config.readAhead().bytes())) {
             if (!gaps.isEmpty()) {
                 requestGap(gaps.remove(gaps.size() - 1));
             } else if (nextUnrequested <= end) {

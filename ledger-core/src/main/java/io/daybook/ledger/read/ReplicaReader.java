@@ -247,7 +247,9 @@ final class ReplicaReader {
 
         private <R extends Response> void send(BookieId bookie, Request request, Class<R> kind) {
             Futures.whenDone(
-                    clientLoop.bookies().call(bookie, request, kind, clientLoop.config().readTimeout()),
+                    clientLoop
+                            .bookies()
+                            .call(bookie, request, kind, clientLoop.config().readTimeout()),
                     loop,
                     (response, failure) -> {
                         if (response != null) {
@@ -255,7 +257,9 @@ final class ReplicaReader {
                             search.recordLatency(bookie, responseNanos);
                             batchReadSupported |= response instanceof Response.BatchRead;
                             onResponse(bookie, response);
-                        } else if (request instanceof Request.BatchRead && !batchReadSupported && inFlight.remove(this)) {
+                        } else if (request instanceof Request.BatchRead
+                                && !batchReadSupported
+                                && inFlight.remove(this)) {
                             LOG.debug(
                                     "ledger={} bookie={} no response to a batch read, using single reads from now on: {}",
                                     ledger,
@@ -361,7 +365,7 @@ final class ReplicaReader {
 
         private void onBookieFailed(BookieId bookie, String why) {
             // Mark the bookie as slow even if another has already responded, so that the next read avoids it.
-            clientLoop.slowBookies().admit(bookie, why);
+            clientLoop.slowBookies().add(bookie, why);
             if (inFlight.contains(this)) {
                 LOG.debug("ledger={} entry={} bookie={} read failed: {}", ledger, first, bookie, why);
                 search.unknown(bookie);
@@ -433,7 +437,11 @@ final class ReplicaReader {
             }
             Futures.whenDone(clientLoop.metadata().hints().add(ledger, hints, loop), loop, (noted, failure) -> {
                 if (failure != null) {
-                    LOG.warn("ledger={} entry={} could not store a repair hint for the lost entry: {}", ledger, first, failure.getMessage());
+                    LOG.warn(
+                            "ledger={} entry={} could not store a repair hint for the lost entry: {}",
+                            ledger,
+                            first,
+                            failure.getMessage());
                 }
             });
         }

@@ -107,7 +107,12 @@ final class TailWatch {
     private @Nullable LedgerException ended;
 
     /** Creates a watch that starts from the given metadata. */
-    TailWatch(LedgerId ledger, Versioned<LedgerMetadata> versionedMetadata, EntryDigest digest, ClientLoop clientLoop, Loop loop) {
+    TailWatch(
+            LedgerId ledger,
+            Versioned<LedgerMetadata> versionedMetadata,
+            EntryDigest digest,
+            ClientLoop clientLoop,
+            Loop loop) {
         LedgerMetadata metadata = versionedMetadata.value();
         this.ledger = ledger;
         this.replication = metadata.replication();
@@ -356,7 +361,8 @@ final class TailWatch {
         long sent = loop.clock().nanos();
         pollsInFlight++;
         Futures.whenDone(
-                clientLoop.bookies()
+                clientLoop
+                        .bookies()
                         .call(
                                 bookie,
                                 request,
@@ -367,7 +373,7 @@ final class TailWatch {
                     poll.finished = true;
                     if (response == null) {
                         // Mark the bookie as slow even if this round is stale, so that the next round avoids it.
-                        clientLoop.slowBookies().admit(bookie, String.valueOf(failure));
+                        clientLoop.slowBookies().add(bookie, String.valueOf(failure));
                     }
                     onResponse(pollRound, sent, known, response);
                 });
@@ -392,7 +398,7 @@ final class TailWatch {
             int replica = (nextReplica + i) % copies;
             BookieId bookie = bookie(fragment, entry, replica);
             if (pollsInFlight == 0 || first == null || !bookie.equals(first.bookie)) {
-                if (!clientLoop.slowBookies().holds(bookie)) {
+                if (!clientLoop.slowBookies().contains(bookie)) {
                     return replica;
                 }
                 lastResort = lastResort < 0 ? replica : lastResort;
@@ -444,7 +450,8 @@ final class TailWatch {
             if (pollsInFlight == 0) {
                 sendPoll();
             } else {
-                awaitRemainingPoll(Math.max(0, sent + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
+                awaitRemainingPoll(Math.max(
+                        0, sent + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
             }
         } else {
             onEmpty(response == null);
@@ -476,7 +483,7 @@ final class TailWatch {
         if (suspect != null && !suspect.finished) {
             loop.schedule(SECOND_POLL_DELAY.toNanos(), () -> {
                 if (!suspect.finished) {
-                    clientLoop.slowBookies().admit(suspect.bookie, "reports new entries later than other bookies");
+                    clientLoop.slowBookies().add(suspect.bookie, "reports new entries later than other bookies");
                 }
             });
         }
@@ -492,7 +499,7 @@ final class TailWatch {
             timer = null;
             LongPoll other = first != null && first.finished ? second : first;
             if (other != null) {
-                clientLoop.slowBookies().admit(other.bookie, "does not respond to long polls");
+                clientLoop.slowBookies().add(other.bookie, "does not respond to long polls");
             }
             nextRound();
         });
@@ -512,7 +519,7 @@ final class TailWatch {
         }
         Fragment fragment = metadata().lastFragment();
         long entry = lastAddConfirmed + 1;
-        if (failed && !clientLoop.slowBookies().holds(bookie(fragment, entry, next(fragment, entry)))) {
+        if (failed && !clientLoop.slowBookies().contains(bookie(fragment, entry, next(fragment, entry)))) {
             // Retry immediately. This terminates, because each bookie that fails is marked as slow.
             sendPoll();
         } else {

@@ -199,7 +199,8 @@ final class LedgerRecovery {
     private void onFenced(boolean coveredBefore) {
         if (!fences().allResponded()) {
             if (fences().covers() && !coveredBefore) {
-                effects.startTimer(attempt, TimerKind.FENCE, 0, limits.fenceGrace().toNanos());
+                effects.startTimer(
+                        attempt, TimerKind.FENCE, 0, limits.fenceGrace().toNanos());
             }
         } else if (fences().covers()) {
             read();
@@ -278,7 +279,8 @@ final class LedgerRecovery {
      *
      * @param copies valid consecutive entries starting at {@code first}; this method takes ownership
      */
-    void onBulkReply(int replyAttempt, int slot, long first, int count, long tried, Status status, List<ByteBuf> copies) {
+    void onBulkReply(
+            int replyAttempt, int slot, long first, int count, long tried, Status status, List<ByteBuf> copies) {
         if (phase != Phase.READING || replyAttempt != attempt) {
             copies.forEach(ByteBuf::release);
             return;
@@ -308,7 +310,10 @@ final class LedgerRecovery {
                 if (absenceGraceFor != entry) {
                     absenceGraceFor = entry;
                     effects.startTimer(
-                            attempt, TimerKind.ABSENCE, entry, limits.absenceGrace().toNanos());
+                            attempt,
+                            TimerKind.ABSENCE,
+                            entry,
+                            limits.absenceGrace().toNanos());
                 }
             }
             // More responses are needed.
@@ -430,7 +435,8 @@ final class LedgerRecovery {
     }
 
     private void close() {
-        compareAndSet(metadata().withFragments(writeBack().merged(metadata().fragments()))
+        compareAndSet(metadata()
+                .withFragments(writeBack().merged(metadata().fragments()))
                 .withClosed(last, length, CloseReason.RECOVERED));
     }
 
@@ -503,7 +509,8 @@ final class LedgerRecovery {
 
     private <T> T required(@Nullable T part) {
         if (part == null) {
-            throw new BrokenInvariantException("ledger %s: phase %s was reached before its state was set up".formatted(ledger, phase));
+            throw new BrokenInvariantException(
+                    "ledger %s: phase %s was reached before its state was set up".formatted(ledger, phase));
         }
         return part;
     }

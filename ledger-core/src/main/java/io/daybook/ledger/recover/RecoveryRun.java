@@ -154,10 +154,10 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
             Futures.whenDone(
                     bookies.callTraced(bookie, request, Response.Read.class, readTimeout), loop, (traced, failure) -> {
                         if (traced != null
-                                && Evidence.withoutCopy(traced.answer().status()) == Evidence.NEGATIVE) {
+                                && Evidence.withoutCopy(traced.response().status()) == Evidence.NEGATIVE) {
                             confirmAbsenceWithForce(attempt, bookie, slot, entry, traced);
                         } else {
-                            onRead(attempt, bookie, slot, entry, traced == null ? null : traced.answer());
+                            onRead(attempt, bookie, slot, entry, traced == null ? null : traced.response());
                         }
                     });
         }
@@ -198,13 +198,14 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
      * would prove nothing, so the force uses the connection that carried the response. If that connection is gone or
      * the force fails, the response counts as unknown (R47).
      */
-    private void confirmAbsenceWithForce(int attempt, BookieId bookie, int slot, long entry, Bookies.Traced<Response.Read> absence) {
+    private void confirmAbsenceWithForce(
+            int attempt, BookieId bookie, int slot, long entry, Bookies.Traced<Response.Read> absence) {
         Promise<Response.Force> synced = forced.computeIfAbsent(
                 new BookieSession(bookie, absence.connection()),
                 session -> bookies.force(bookie, ledger.value(), session.connection(), readTimeout));
         Futures.whenDone(synced, loop, (response, failure) -> {
             if (response != null && response.status() == Status.OK) {
-                onRead(attempt, bookie, slot, entry, absence.answer());
+                onRead(attempt, bookie, slot, entry, absence.response());
                 return;
             }
             LOG.debug(
@@ -214,7 +215,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
                     bookie,
                     response == null ? String.valueOf(failure) : response.status());
             forced.remove(new BookieSession(bookie, absence.connection()), synced);
-            absence.answer().release();
+            absence.response().release();
             onRead(attempt, bookie, slot, entry, null);
         });
     }
@@ -259,7 +260,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     @Override
     public void bookieFailed(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed during recovery: {}", ledger, bookie, why);
-        clientLoop.quarantine().admit(bookie, why);
+        clientLoop.quarantine().add(bookie, why);
     }
 
     @Override

@@ -98,7 +98,8 @@ final class RecoveryScan {
                     trackNextEntry();
                 }
                 readBulk(entry, entry + bulkCount - 1, slotFor(entry), 0);
-            } else if (entry <= highestKnownEntry || entry - firstUnknown() < Math.max(INITIAL_SINGLE_READS, 2 * singleReadHits)) {
+            } else if (entry <= highestKnownEntry
+                    || entry - firstUnknown() < Math.max(INITIAL_SINGLE_READS, 2 * singleReadHits)) {
                 trackNextEntry();
                 readSingle(entry);
             } else {
@@ -113,7 +114,9 @@ final class RecoveryScan {
     }
 
     private long windowEntries() {
-        return largestEntryBytes == 0 ? INITIAL_SINGLE_READS : Math.max(1, Math.min(copies.length, WINDOW_BYTES / largestEntryBytes));
+        return largestEntryBytes == 0
+                ? INITIAL_SINGLE_READS
+                : Math.max(1, Math.min(copies.length, WINDOW_BYTES / largestEntryBytes));
     }
 
     private long entriesPerBulkRead() {
@@ -257,7 +260,8 @@ final class RecoveryScan {
     String describe() {
         int absent = Long.bitCount(negative[indexOf(undecided)]);
         int all = Long.bitCount(responded[indexOf(undecided)]);
-        return "%d of %d bookies lack it, %d gave no definite response".formatted(absent, replication.writeQuorum(), all - absent);
+        return "%d of %d bookies lack it, %d gave no definite response"
+                .formatted(absent, replication.writeQuorum(), all - absent);
     }
 
     /** Releases all buffered copies. */

@@ -111,12 +111,16 @@ public final class AddBatcher {
             return digest.pack(ledger, entry, lac, length, payload, allocator);
         }
         int size = digest.overhead() + payload.readableBytes();
-        ByteBuf target; try { target = chunkWithSpace(EntryGroup.LENGTH_SIZE + size, expectedBytes);
+        ByteBuf target;
+        try {
+            target = chunkWithSpace(EntryGroup.LENGTH_SIZE + size, expectedBytes);
         } catch (RuntimeException unsent) {
             payload.release();
             throw unsent;
         }
-        int at = target.writerIndex(); target.writeInt(size); digest.packInto(target, ledger, entry, lac, length, payload);
+        int at = target.writerIndex();
+        target.writeInt(size);
+        digest.packInto(target, ledger, entry, lac, length, payload);
         ByteBuf body = target.retainedSlice(at + EntryGroup.LENGTH_SIZE, size);
         packed = body;
         packedAt = at;
@@ -310,7 +314,10 @@ public final class AddBatcher {
                 entries = Arrays.copyOf(entries, count * 2);
             }
             entries[count++] = entry;
-            if (last < 0 || senders[last] != sender || sectionField(last, SLOT) != slot || sectionField(last, TENURE) != tenure) {
+            if (last < 0
+                    || senders[last] != sender
+                    || sectionField(last, SLOT) != slot
+                    || sectionField(last, TENURE) != tenure) {
                 if (++last == senders.length) {
                     senders = Arrays.copyOf(senders, last * 2);
                     sections = Arrays.copyOf(sections, last * 2 * FIELDS_PER_SECTION);
@@ -330,7 +337,14 @@ public final class AddBatcher {
                 if (sectionField(index, END) > at) {
                     int end = Math.min(to, sectionField(index, END));
                     senders[index].onAdds(
-                            bookie, sectionField(index, SLOT), sectionField(index, TENURE), entries, at, end, status, failure);
+                            bookie,
+                            sectionField(index, SLOT),
+                            sectionField(index, TENURE),
+                            entries,
+                            at,
+                            end,
+                            status,
+                            failure);
                     at = end;
                 }
                 lastReported = index++;

@@ -134,7 +134,9 @@ public final class LacAnnouncer {
 
         /** Takes a permit to send an update now. If this returns false, the caller must use {@link #defer}. */
         boolean tryAcquire() {
-            long nowNanos = loop.clock().nanos(); if (sent == 0 || nowNanos - periodStartNanos >= PERIOD_NANOS) { periodStartNanos = nowNanos;
+            long nowNanos = loop.clock().nanos();
+            if (sent == 0 || nowNanos - periodStartNanos >= PERIOD_NANOS) {
+                periodStartNanos = nowNanos;
                 sent = 0;
             }
             if (sent == IMMEDIATE_PER_PERIOD) {
@@ -145,7 +147,8 @@ public final class LacAnnouncer {
         }
 
         /** Runs {@code update} within a millisecond. */
-        void defer(Runnable update) { waiting.add(update);
+        void defer(Runnable update) {
+            waiting.add(update);
             if (waiting.size() == 1) {
                 loop.schedule(WAIT_NANOS, this::runDeferred);
             }

@@ -59,7 +59,12 @@ public final class ReplicaSelector {
      * @param multiEntry whether the request is for several entries
      */
     public Search search(
-            LedgerId ledger, Replication replication, Fragment fragment, long entry, long entryBytes, boolean multiEntry) {
+            LedgerId ledger,
+            Replication replication,
+            Fragment fragment,
+            long entry,
+            long entryBytes,
+            boolean multiEntry) {
         credit = Math.min(BURST * READS_PER_HEDGE, credit + 1);
         int copies = replication.writeQuorum();
         BookieId[] order = new BookieId[copies];
@@ -68,7 +73,7 @@ public final class ReplicaSelector {
         int bad = copies;
         for (int i = 0; i < copies; i++) {
             BookieId bookie = fragment.bookies().get(replication.slot(entry, (preferred + i) % copies));
-            if (slow.holds(bookie)) {
+            if (slow.contains(bookie)) {
                 order[--bad] = bookie;
             } else {
                 order[good++] = bookie;
@@ -98,7 +103,9 @@ public final class ReplicaSelector {
     /** Returns the hedge delay for one kind of read. */
     private long delayNanos(boolean multiEntry) {
         Latencies latencies = multiEntry ? multiEntryLatencies : singleEntryLatencies;
-        return latencies.known() ? Math.min(delayMaxNanos, Math.max(DELAY_MIN_NANOS, 2 * latencies.p99Nanos())) : delayMaxNanos;
+        return latencies.known()
+                ? Math.min(delayMaxNanos, Math.max(DELAY_MIN_NANOS, 2 * latencies.p99Nanos()))
+                : delayMaxNanos;
     }
 
     /** Returns the shortest current hedge delay of any kind of read. */
@@ -193,7 +200,7 @@ public final class ReplicaSelector {
             long waited = nanos - lastRequestNanos;
             boolean late = waited >= delayMaxNanos;
             if (late && awaited != null) {
-                slow.admit(awaited, "slower than usual");
+                slow.add(awaited, "slower than usual");
                 awaited = null;
             }
             return tried < order.length && (late || waited >= delayNanos(multiEntry) && takeCredit());

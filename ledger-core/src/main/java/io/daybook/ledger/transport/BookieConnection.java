@@ -51,10 +51,10 @@ final class BookieConnection {
      * How long a connection with outstanding requests may receive nothing. This is below the default request timeout,
      * so the first request that times out also closes a silent connection.
      */
-    private static final Duration SILENCE_MAX = Duration.ofSeconds(4);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(4);
 
     /** The interval at which overdue adds that may still complete are checked again. */
-    private static final long LOOK_AGAIN_NANOS = 250_000_000;
+    private static final long RECHECK_INTERVAL_NANOS = 250_000_000;
 
     private final BookieId bookie;
     private final boolean v3;
@@ -66,8 +66,8 @@ final class BookieConnection {
     private final ConnectionMetrics metrics;
     private final ResponseDecoder decoder;
 
-    private final Silence silence;
-    private final AddOrder adds;
+    private final ReceiveIdleTimer idleTimer;
+    private final AddProgress addProgress;
     private final PendingTable sent = new PendingTable();
     // Requests that wait for the connection to open or for space in its send queue.
     private final WaitingRequests waiting;
@@ -77,26 +77,25 @@ final class BookieConnection {
     // The number of timed-out requests, other than adds, that may still get a response.
     private int abandoned;
     // The bytes of timed-out adds. They still count as in flight, because they may still be in the send queue.
-    private long
-            abandonedBytes;
+    private long abandonedBytes;
 
     private @Nullable Conn conn;
     // The largest entry that the current connection may carry.
     private long entryBytesMax;
     // Why this side is closing the current connection.
-    private @Nullable String givenUp;
+    private @Nullable String closeReason;
     private boolean opening;
     // Whether connecting was started by a call that has not returned yet, so that a failure must be deferred.
     private boolean insideOpen;
     // Whether the current connection has received any response.
-    private boolean answering;
+    private boolean receivedResponse;
     // The number of the current connection attempt, used to ignore events of earlier ones.
     private int attempt;
     // The number of failed connection attempts since the last response.
     private int failures;
     private long retryAtNanos;
     // Why the last attempt or connection failed.
-    private @Nullable String trouble;
+    private @Nullable String lastError;
     private boolean closed;
 
     private Loop.@Nullable Timer timer;
@@ -120,8 +119,8 @@ final class BookieConnection {
         this.allocator = allocator;
         this.metrics = metrics;
         this.decoder = new ResponseDecoder(v3);
-        this.silence = new Silence(loop);
-        this.adds = new AddOrder(loop);
+        this.idleTimer = new ReceiveIdleTimer(loop);
+        this.addProgress = new AddProgress(loop);
         this.waiting = new WaitingRequests(v3);
     }
 
@@ -129,7 +128,7 @@ final class BookieConnection {
      * Returns whether a v2 request with this key is already pending. A second one must not be sent on this connection,
      * because the responses could be confused.
      */
-    boolean taken(long ledgerId, long entryId, Operation operation) {
+    boolean isKeyInUse(long ledgerId, long entryId, Operation operation) {
         return sent.has(ledgerId, entryId, operation) || waiting.has(ledgerId, entryId, operation);
     }
 
@@ -137,19 +136,19 @@ final class BookieConnection {
         return addBytes;
     }
 
-    private void openAdds(long more) {
+    private void trackAddBytes(long more) {
         addBytes += more;
-        metrics.openAdds.add(more);
+        metrics.pendingAddBytes.add(more);
     }
 
     // ---- sending
 
     /** Sends a request after those that are already waiting. Takes ownership of its buffers. */
     void call(Pending call, Request request) {
-        openAdds(call.addBytes());
+        trackAddBytes(call.addBytes());
         Conn open = conn;
         if (open == null || !waiting.isEmpty() || full(open)) {
-            wait(call, request);
+            enqueue(call, request);
         } else if (call.addBytes() > entryBytesMax) {
             request.release();
             refuse(call, tooLarge(call));
@@ -167,7 +166,7 @@ final class BookieConnection {
             call(call, request);
         } else {
             request.release();
-            openAdds(call.addBytes());
+            trackAddBytes(call.addBytes());
             refuse(call, "the connection that carried its earlier responses is lost");
         }
     }
@@ -195,26 +194,26 @@ final class BookieConnection {
             Tag tag = priority > 0 ? Tag.V2_HIGH : Tag.V2;
             tagged = request.tag() == tag ? request : request.tagged(tag);
         }
-        awaits(call);
+        markInFlight(call);
         Frames.send(open, tagged, allocator);
     }
 
     /** Registers a request, whose key is set, as in flight. */
-    private void awaits(Pending pending) {
+    private void markInFlight(Pending pending) {
         if (sent.size() == 0) {
-            silence.begins();
+            idleTimer.restart();
         }
         sent.put(pending);
-        watch(pending.deadlineNanos);
+        scheduleTimeout(pending.deadlineNanos);
     }
 
-    private void wait(Pending pending, Request request) {
+    private void enqueue(Pending pending, Request request) {
         long now = loop.clock().nanos();
         String problem = null;
         if (closed) {
             problem = "this client is closed";
         } else if (conn == null && !opening && failures > 0 && retryAtNanos - now > 0) {
-            problem = trouble + "; the next attempt follows shortly";
+            problem = lastError + "; the next attempt follows shortly";
         } else if (!waiting.add(pending, request, config.queueSizeMax().bytes())) {
             problem = config.queueSizeMax() + " of requests are already waiting to be sent";
         }
@@ -223,7 +222,7 @@ final class BookieConnection {
             request.release();
             return;
         }
-        watch(pending.deadlineNanos);
+        scheduleTimeout(pending.deadlineNanos);
         if (conn == null) {
             open();
         }
@@ -248,12 +247,13 @@ final class BookieConnection {
     }
 
     private void fail(Pending pending, UnreachableException failure) {
-        openAdds(-pending.addBytes());
+        trackAddBytes(-pending.addBytes());
         pending.fail(bookie, failure);
     }
 
     private UnreachableException unsent(@Nullable String problem) {
-        return new UnreachableException(false, "request to bookie %s was not sent: %s".formatted(bookie, problem), null);
+        return new UnreachableException(
+                false, "request to bookie %s was not sent: %s".formatted(bookie, problem), null);
     }
 
     // ---- connecting
@@ -263,67 +263,67 @@ final class BookieConnection {
             return;
         }
         opening = true;
-        int mine = ++attempt;
+        int attemptId = ++attempt;
         long started = loop.clock().nanos();
-        Loop.Timer patience = loop.schedule(
+        Loop.Timer connectTimer = loop.schedule(
                 config.connectTimeout().toNanos(),
-                () -> openingFailed(mine, "no connection within " + Durations.format(config.connectTimeout())));
+                () -> openingFailed(attemptId, "no connection within " + Durations.format(config.connectTimeout())));
         var resolved = resolver.resolve(bookie, loop);
         insideOpen = true;
         Futures.whenDone(resolved, loop, (address, unknown) -> {
-            if (mine != attempt || !opening) {
+            if (attemptId != attempt || !opening) {
                 return;
             }
             if (address == null) {
-                patience.cancel();
-                openingFailed(mine, message(unknown));
+                connectTimer.cancel();
+                openingFailed(attemptId, message(unknown));
                 return;
             }
             long spent = loop.clock().nanos() - started;
             var left = config.connectTimeout().minusNanos(spent);
-            connect(mine, address, left.isNegative() ? Duration.ZERO : left, patience);
+            connect(attemptId, address, left.isNegative() ? Duration.ZERO : left, connectTimer);
         });
         insideOpen = false;
     }
 
-    private void connect(int mine, HostPort address, Duration timeout, Loop.Timer patience) {
-        Attempt handler = new Attempt(mine);
+    private void connect(int attemptId, HostPort address, Duration timeout, Loop.Timer connectTimer) {
+        Attempt handler = new Attempt(attemptId);
         Transport.Peer peer = new Transport.Peer(address, bookie.value(), resolver.speaksTls(bookie));
         Futures.whenDone(transport.connect(peer, loop, handler, timeout), loop, (opened, failure) -> {
-            patience.cancel();
+            connectTimer.cancel();
             if (opened == null) {
-                openingFailed(mine, message(failure));
-            } else if (mine != attempt || !opening || closed) {
+                openingFailed(attemptId, message(failure));
+            } else if (attemptId != attempt || !opening || closed) {
                 opened.close();
             } else {
                 opening = false;
                 conn = opened;
                 metrics.connections.add(1);
                 entryBytesMax = resolver.frameBytesMax(bookie) - ADD_HEAD_MAX;
-                silence.begins();
-                answering = false;
+                idleTimer.restart();
+                receivedResponse = false;
                 sendWaiting();
             }
         });
     }
 
-    private void openingFailed(int mine, @Nullable String problem) {
+    private void openingFailed(int attemptId, @Nullable String problem) {
         if (insideOpen) {
-            loop.execute(() -> openingFailed(mine, problem));
+            loop.execute(() -> openingFailed(attemptId, problem));
             return;
         }
-        if (mine != attempt || !opening) {
+        if (attemptId != attempt || !opening) {
             return;
         }
         opening = false;
         attempt++;
-        metrics.unconnected.increment();
-        delayNext();
-        trouble = "no connection to it: " + problem;
-        failUnsent(waiting.takeAll(), trouble);
+        metrics.connectFailures.increment();
+        backOff();
+        lastError = "no connection to it: " + problem;
+        failUnsent(waiting.takeAll(), lastError);
     }
 
-    private void delayNext() {
+    private void backOff() {
         long min = config.retryDelayMin().toNanos();
         long max = config.retryDelayMax().toNanos();
         long delay = Math.min(max, min << Math.min(failures, 20));
@@ -351,7 +351,7 @@ final class BookieConnection {
                 continue;
             }
             if (next.isAdd()) {
-                next.pending().startsAt(loop.clock().nanos());
+                next.pending().startTimeout(loop.clock().nanos());
             }
             send(conn, next.pending(), next.request());
         }
@@ -363,15 +363,15 @@ final class BookieConnection {
 
     /** Handles the events of one connection attempt, and ignores them once a later attempt has started. */
     private final class Attempt implements ConnHandler {
-        private final int mine;
+        private final int attemptId;
 
-        Attempt(int mine) {
-            this.mine = mine;
+        Attempt(int attemptId) {
+            this.attemptId = attemptId;
         }
 
         @Override
         public void onFrame(Conn from, ByteBuf frame) {
-            if (mine == attempt) {
+            if (attemptId == attempt) {
                 BookieConnection.this.onFrame(frame);
             } else {
                 frame.release();
@@ -385,7 +385,7 @@ final class BookieConnection {
 
         @Override
         public void onClosed(Conn from, @Nullable Throwable cause) {
-            if (mine == attempt) {
+            if (attemptId == attempt) {
                 BookieConnection.this.onClosed(cause);
             }
         }
@@ -395,23 +395,23 @@ final class BookieConnection {
 
     private void onFrame(ByteBuf frame) {
         failures = 0;
-        answering = true;
-        silence.heard();
+        receivedResponse = true;
+        idleTimer.onFrame();
         if (!waiting.isEmpty()) {
             sendWaiting();
         }
-        if (!v3 && WireV2.isAddAnswer(frame)) {
-            Status status = WireV2.answerStatus(frame);
-            long ledgerId = WireV2.answerLedgerId(frame);
-            long entryId = WireV2.answerEntryId(frame);
+        if (!v3 && WireV2.isAddResponse(frame)) {
+            Status status = WireV2.addResponseStatus(frame);
+            long ledgerId = WireV2.addResponseLedgerId(frame);
+            long entryId = WireV2.addResponseEntryId(frame);
             frame.release();
             Pending pending = sent.remove(ledgerId, entryId, Operation.ADD);
             if (pending instanceof PendingAdd add && !add.abandoned) {
-                openAdds(-add.addBytes());
-                adds.answered(add);
+                trackAddBytes(-add.addBytes());
+                addProgress.onResponse(add);
                 add.answer(bookie, status);
             } else {
-                answered(pending, new Response.Add(Tag.V2, status, ledgerId, entryId));
+                dispatch(pending, new Response.Add(Tag.V2, status, ledgerId, entryId));
             }
             return;
         }
@@ -421,7 +421,7 @@ final class BookieConnection {
             response.release();
             return;
         }
-        answered(pending, response);
+        dispatch(pending, response);
     }
 
     /** Returns whether {@code txnId} belongs to a request that was sent and has since timed out. */
@@ -448,26 +448,27 @@ final class BookieConnection {
         return response instanceof Response.Add add ? sent.remove(add.ledgerId(), add.entryId(), Operation.ADD) : null;
     }
 
-    private void answered(@Nullable Pending pending, Response response) {
+    private void dispatch(@Nullable Pending pending, Response response) {
         if (pending == null) {
             String what = response.operation() + " of ledger " + response.ledgerId();
             response.release();
-            throw new MalformedFrameException("bookie %s sent a response that matches no request: %s".formatted(bookie, what));
+            throw new MalformedFrameException(
+                    "bookie %s sent a response that matches no request: %s".formatted(bookie, what));
         }
         if (pending.addBytes() > 0) {
-            adds.answered(pending);
+            addProgress.onResponse(pending);
         }
         if (pending.abandoned) {
             if (pending.addBytes() == 0) {
                 abandoned--;
             } else {
-                openAdds(-pending.addBytes());
+                trackAddBytes(-pending.addBytes());
                 abandonedBytes -= pending.addBytes();
             }
             response.release();
             return;
         }
-        if (!pending.fits(response)) {
+        if (!pending.matches(response)) {
             // Keep the request pending. The exception closes the connection, which fails it.
             sent.put(pending);
             String what = response.operation() + " of ledger " + response.ledgerId();
@@ -475,12 +476,12 @@ final class BookieConnection {
             throw new MalformedFrameException("bookie %s responded with %s to %s of ledger %d"
                     .formatted(bookie, what, pending.operation, pending.ledgerId));
         }
-        openAdds(-pending.settledBy(response));
+        trackAddBytes(-pending.settledBy(response));
         if (!pending.isLast(response)) {
             // More responses will follow.
             sent.put(pending);
         }
-        pending.answer(bookie, response);
+        pending.complete(bookie, response);
     }
 
     private void onClosed(@Nullable Throwable cause) {
@@ -494,12 +495,13 @@ final class BookieConnection {
         attempt++;
         // If the bookie's limit is known, no oversized frame was sent.
         boolean frameLimitKnown = entryBytesMax < Long.MAX_VALUE - ADD_HEAD_MAX;
-        boolean hungUp = !closed && givenUp == null && !(cause instanceof DaybookException) && !frameLimitKnown;
-        trouble = "the connection was lost: " + why(cause);
-        givenUp = null;
-        if (!answering) {
+        boolean closedByPeer =
+                !closed && closeReason == null && !(cause instanceof DaybookException) && !frameLimitKnown;
+        lastError = "the connection was lost: " + describeClose(cause);
+        closeReason = null;
+        if (!receivedResponse) {
             // The connection never received a response, so back off before reconnecting.
-            delayNext();
+            backOff();
         }
         abandoned = 0;
         abandonedBytes = 0;
@@ -509,32 +511,32 @@ final class BookieConnection {
         lost.sort(Comparator.comparingInt(Pending::addBytes).reversed());
         int largest = lost.isEmpty() ? 0 : lost.get(0).addBytes();
         for (Pending pending : lost) {
-            boolean suspect = hungUp && pending.addBytes() == largest;
+            boolean suspect = closedByPeer && pending.addBytes() == largest;
             if (pending.abandoned) {
-                openAdds(-pending.addBytes());
+                trackAddBytes(-pending.addBytes());
             } else {
                 fail(
                         pending,
                         new UnreachableException(
-                                true, suspect, "bookie %s did not respond: %s".formatted(bookie, trouble), cause));
+                                true, suspect, "bookie %s did not respond: %s".formatted(bookie, lastError), cause));
             }
         }
-        failUnsent(unsent, trouble);
+        failUnsent(unsent, lastError);
     }
 
-    private @Nullable String why(@Nullable Throwable cause) {
+    private @Nullable String describeClose(@Nullable Throwable cause) {
         if (closed) {
             return "this client is closed";
         }
-        if (givenUp != null) {
-            return givenUp;
+        if (closeReason != null) {
+            return closeReason;
         }
         return cause == null ? "the bookie closed it" : cause.getMessage();
     }
 
     // ---- timeouts
 
-    private void watch(long deadlineNanos) {
+    private void scheduleTimeout(long deadlineNanos) {
         if (timer != null) {
             if (timerAtNanos - deadlineNanos <= 0) {
                 return;
@@ -549,11 +551,11 @@ final class BookieConnection {
         timer = null;
         long now = loop.clock().nanos();
         List<Pending> late = new ArrayList<>();
-        for (Pending pending :
-                sent.removeIf(p -> !p.abandoned && p.deadlineNanos - now <= 0 && !adds.stillToCome(p, now))) {
+        for (Pending pending : sent.removeIf(
+                p -> !p.abandoned && p.deadlineNanos - now <= 0 && !addProgress.mayStillComplete(p, now))) {
             late.add(pending);
         }
-        metrics.unanswered.add(late.size());
+        metrics.timeouts.add(late.size());
         for (Pending pending : late) {
             if (pending.addBytes() > 0) {
                 pending.abandoned = true;
@@ -565,13 +567,17 @@ final class BookieConnection {
                 sent.put(pending);
             }
         }
-        List<WaitingRequests.Waiting> unsent = waiting.takeLate(conn != null, now);
+        List<WaitingRequests.Waiting> unsent = waiting.takeExpired(conn != null, now);
         long none = now + Long.MAX_VALUE / 2;
         long next = waiting.earliestDeadline(sent.earliestDeadline(none));
         if (next != none) {
-            watch(next - now > 0 ? next : now + LOOK_AGAIN_NANOS);
+            scheduleTimeout(next - now > 0 ? next : now + RECHECK_INTERVAL_NANOS);
         }
-        failUnsent(unsent, conn == null ? "timed out waiting for a connection" : "timed out behind other requests that are waiting to be sent");
+        failUnsent(
+                unsent,
+                conn == null
+                        ? "timed out waiting for a connection"
+                        : "timed out behind other requests that are waiting to be sent");
         for (Pending pending : late) {
             pending.fail(
                     bookie,
@@ -581,12 +587,12 @@ final class BookieConnection {
                                     .formatted(bookie, pending.operation, pending.ledgerId),
                             null));
         }
-        boolean silent = !(late.isEmpty() && waiting.isEmpty()) && silence.lasted(SILENCE_MAX.toNanos(), now);
-        boolean unanswered = abandoned > ABANDONED_MAX
+        boolean silent = !(late.isEmpty() && waiting.isEmpty()) && idleTimer.idleFor(IDLE_TIMEOUT.toNanos(), now);
+        boolean tooManyAbandoned = abandoned > ABANDONED_MAX
                 || abandonedBytes > config.queueSizeMax().bytes();
-        if (conn != null && (silent || unanswered)) {
-            givenUp = silent
-                    ? "nothing was received for more than " + Durations.format(SILENCE_MAX)
+        if (conn != null && (silent || tooManyAbandoned)) {
+            closeReason = silent
+                    ? "nothing was received for more than " + Durations.format(IDLE_TIMEOUT)
                     : "too many requests never got a response";
             // The peer may have vanished without closing the connection. Reconnecting will show that.
             conn.close();

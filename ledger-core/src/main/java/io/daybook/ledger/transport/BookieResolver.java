@@ -32,7 +32,7 @@ public interface BookieResolver {
      * Returns whether {@code bookie} accepts several adds in one frame. Apache BookKeeper bookies would close the
      * connection.
      */
-    default boolean takesGroups(BookieId bookie) {
+    default boolean supportsGroupAdd(BookieId bookie) {
         return false;
     }
 }

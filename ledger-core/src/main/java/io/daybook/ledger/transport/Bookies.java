@@ -34,7 +34,8 @@ public interface Bookies {
      * that a bookie sent before syncing can only be made durable by a {@link #force} on the same connection (R106,
      * R107, X9).
      */
-    <R extends Response> Promise<Traced<R>> callTraced(BookieId bookie, Request request, Class<R> responseType, Duration timeout);
+    <R extends Response> Promise<Traced<R>> callTraced(
+            BookieId bookie, Request request, Class<R> responseType, Duration timeout);
 
     /**
      * Sends a group of adds; this is the hot path of writers. A bookie that does not advertise
@@ -64,7 +65,7 @@ public interface Bookies {
      * @param response the response, which the receiver must release
      * @param connection a number that is different for each connection to the bookie
      */
-    record Traced<R extends Response>(R answer, int connection) {}
+    record Traced<R extends Response>(R response, int connection) {}
 
     /** Receives the results of a group of adds. */
     interface AddListener {

@@ -9,22 +9,22 @@ final class ConnectionMetrics {
     final Gauge connections;
 
     /** The bytes of adds without a response, including those that are waiting to be sent. */
-    final Gauge openAdds;
+    final Gauge pendingAddBytes;
 
     /** Failed connection attempts. */
-    final Counter unconnected;
+    final Counter connectFailures;
 
     /** Connections that ended for a reason other than closing the client. */
     final Counter lost;
 
     /** Requests that timed out. */
-    final Counter unanswered;
+    final Counter timeouts;
 
     ConnectionMetrics(Metrics metrics) {
         this.connections = metrics.gauge("daybook.client.connections");
-        this.openAdds = metrics.gauge("daybook.client.connections.queue.bytes");
-        this.unconnected = metrics.counter("daybook.client.connections.failed");
+        this.pendingAddBytes = metrics.gauge("daybook.client.connections.queue.bytes");
+        this.connectFailures = metrics.counter("daybook.client.connections.failed");
         this.lost = metrics.counter("daybook.client.connections.lost");
-        this.unanswered = metrics.counter("daybook.client.requests.unanswered");
+        this.timeouts = metrics.counter("daybook.client.requests.unanswered");
     }
 }

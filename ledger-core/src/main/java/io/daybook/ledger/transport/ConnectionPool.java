@@ -34,9 +34,9 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     private final ByteBufAllocator allocator = Buffers.POOL;
 
     // All mutable state is confined to the loop.
-    private final Map<BookieId, Lanes> bookies = new LinkedHashMap<>();
+    private final Map<BookieId, ConnectionPair> bookies = new LinkedHashMap<>();
     // Caches the most recently used bookie, which is often the next one too.
-    private @Nullable Lanes last;
+    private @Nullable ConnectionPair last;
     private final PassClock clock;
     private final ConnectionMetrics metrics;
     private boolean closed;
@@ -57,12 +57,12 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     }
 
     /** The two connections to one bookie. */
-    private final class Lanes {
+    private final class ConnectionPair {
         private final BookieId bookie;
         private final BookieConnection v2;
         private final BookieConnection v3;
 
-        Lanes(BookieId bookie) {
+        ConnectionPair(BookieId bookie) {
             this.bookie = bookie;
             this.v2 = connection(bookie, false);
             this.v3 = connection(bookie, true);
@@ -74,41 +74,42 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     }
 
     @Override
-    public <R extends Response> Promise<R> call(BookieId bookie, Request request, Class<R> answer, Duration timeout) {
+    public <R extends Response> Promise<R> call(
+            BookieId bookie, Request request, Class<R> responseType, Duration timeout) {
         checkLoop();
-        Lanes lanes = lanes(bookie);
+        ConnectionPair pair = pair(bookie);
         Promise<R> promise = loop.promise();
-        var call = starting(new PendingCall<>(request, answer, promise, timeout.toNanos()));
-        boolean v3 = config.wire().v3(request) || ambiguous(lanes.v2, request);
-        (v3 ? lanes.v3 : lanes.v2).call(call, request);
+        var call = withDeadline(new PendingCall<>(request, responseType, promise, timeout.toNanos()));
+        boolean v3 = config.wire().v3(request) || ambiguous(pair.v2, request);
+        (v3 ? pair.v3 : pair.v2).call(call, request);
         return promise;
     }
 
     /** Returns whether a v2 response to {@code request} could be confused with the response to a pending request. */
     private static boolean ambiguous(BookieConnection v2, Request request) {
         if (request instanceof Request.Read read) {
-            return v2.taken(read.ledgerId(), read.entryId(), Operation.READ);
+            return v2.isKeyInUse(read.ledgerId(), read.entryId(), Operation.READ);
         }
-        return request instanceof Request.Add add && v2.taken(add.ledgerId(), add.entryId(), Operation.ADD);
+        return request instanceof Request.Add add && v2.isKeyInUse(add.ledgerId(), add.entryId(), Operation.ADD);
     }
 
     @Override
     public <R extends Response> Promise<Traced<R>> callTraced(
-            BookieId bookie, Request request, Class<R> answer, Duration timeout) {
+            BookieId bookie, Request request, Class<R> responseType, Duration timeout) {
         checkLoop();
-        Promise<R> answered = loop.promise();
-        var call = starting(new PendingCall<>(request, answer, answered, timeout.toNanos()));
-        lanes(bookie).v3.call(call, request);
-        return answered.thenApply(response -> new Traced<>(response, call.connection()));
+        Promise<R> result = loop.promise();
+        var call = withDeadline(new PendingCall<>(request, responseType, result, timeout.toNanos()));
+        pair(bookie).v3.call(call, request);
+        return result.thenApply(response -> new Traced<>(response, call.connection()));
     }
 
     @Override
     public void add(BookieId bookie, Request.GroupAdd group, Duration timeout, AddListener listener) {
         checkLoop();
-        Lanes lanes = lanes(bookie);
-        long patience = timeout.toNanos();
-        if (resolver.takesGroups(bookie)) {
-            lanes.v3.call(starting(new PendingGroup(group, patience, listener)), group);
+        ConnectionPair pair = pair(bookie);
+        long timeoutNanos = timeout.toNanos();
+        if (resolver.supportsGroupAdd(bookie)) {
+            pair.v3.call(withDeadline(new PendingGroup(group, timeoutNanos, listener)), group);
             return;
         }
         ByteBuf entries = group.entries();
@@ -116,10 +117,11 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         for (int index = 0; each.next(); index++) {
             long ledgerId = EntryHeader.ledgerId(entries);
             long entryId = EntryHeader.entryId(entries);
-            var add = starting(new PendingAdd(ledgerId, entryId, entries.readableBytes(), patience, index, listener));
-            boolean v3 = config.wire() == WireChoice.V3 || lanes.v2.taken(ledgerId, entryId, Operation.ADD);
+            var add = withDeadline(
+                    new PendingAdd(ledgerId, entryId, entries.readableBytes(), timeoutNanos, index, listener));
+            boolean v3 = config.wire() == WireChoice.V3 || pair.v2.isKeyInUse(ledgerId, entryId, Operation.ADD);
             ByteBuf body = entries.retainedSlice();
-            (v3 ? lanes.v3 : lanes.v2)
+            (v3 ? pair.v3 : pair.v2)
                     .call(add, new Request.Add(Tag.V2, ledgerId, entryId, group.masterKey(), body, false, false));
         }
         each.rewind();
@@ -131,20 +133,20 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         checkLoop();
         Promise<Response.Force> promise = loop.promise();
         Request request = new Request.Force(Tag.V2, ledgerId);
-        var call = starting(new PendingCall<>(request, Response.Force.class, promise, timeout.toNanos()));
-        lanes(bookie).v3.callOver(connection, call, request);
+        var call = withDeadline(new PendingCall<>(request, Response.Force.class, promise, timeout.toNanos()));
+        pair(bookie).v3.callOver(connection, call, request);
         return promise;
     }
 
-    private <P extends Pending> P starting(P pending) {
-        pending.startsAt(clock.nanos());
+    private <P extends Pending> P withDeadline(P pending) {
+        pending.startTimeout(clock.nanos());
         return pending;
     }
 
     @Override
     public long outstandingBytes(BookieId bookie) {
-        Lanes lanes = bookies.get(bookie);
-        return lanes == null ? 0 : lanes.v2.addBytes() + lanes.v3.addBytes();
+        ConnectionPair pair = bookies.get(bookie);
+        return pair == null ? 0 : pair.v2.addBytes() + pair.v3.addBytes();
     }
 
     /** Closes all connections. Requests in flight fail, and later requests fail without being sent. */
@@ -152,21 +154,21 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     public void close() {
         loop.run(() -> {
             closed = true;
-            for (Lanes lanes : bookies.values()) {
-                lanes.v2.close();
-                lanes.v3.close();
+            for (ConnectionPair pair : bookies.values()) {
+                pair.v2.close();
+                pair.v3.close();
             }
         });
     }
 
-    private Lanes lanes(BookieId bookie) {
-        Lanes known = last;
+    private ConnectionPair pair(BookieId bookie) {
+        ConnectionPair known = last;
         if (known != null && known.bookie.equals(bookie)) {
             return known;
         }
         known = bookies.get(bookie);
         if (known == null) {
-            known = new Lanes(bookie);
+            known = new ConnectionPair(bookie);
             bookies.put(bookie, known);
             if (closed) {
                 known.v2.close();

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class FrameSplitter implements UnfinishedFrames.Holder {
     private static final int LENGTH_SIZE = 4;
-    private static final int FIRST_CAPACITY = 256;
+    private static final int INITIAL_CAPACITY = 256;
     // The whole frame is allocated once 1/8 of it has arrived, which avoids further copying.
-    private static final int WHOLE_FROM = 8;
+    private static final int PREALLOCATE_DIVISOR = 8;
 
     private final int capacityMax;
     private int frameSizeMax;
@@ -26,7 +26,7 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
     private final UnfinishedFrames unfinished;
     private final LongConsumer evicted;
     // The length prefix and first bytes of a partial frame.
-    private @Nullable ByteBuf begun;
+    private @Nullable ByteBuf partial;
 
     /**
      * Creates a splitter.
@@ -56,8 +56,8 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
      */
     @Nullable
     ByteBuf next(ByteBuf in) {
-        if (begun != null) {
-            return rest(in, begun);
+        if (partial != null) {
+            return continuePartial(in, partial);
         }
         int readable = in.readableBytes();
         if (readable == 0) {
@@ -71,13 +71,13 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
             }
             size += length;
         }
-        begun = allocator.directBuffer(room(readable, size, FIRST_CAPACITY), capacityMax);
-        begun.writeBytes(in);
-        unfinished.holds(this, begun.capacity());
+        partial = allocator.directBuffer(capacityFor(readable, size, INITIAL_CAPACITY), capacityMax);
+        partial.writeBytes(in);
+        unfinished.update(this, partial.capacity());
         return null;
     }
 
-    private @Nullable ByteBuf rest(ByteBuf in, ByteBuf start) {
+    private @Nullable ByteBuf continuePartial(ByteBuf in, ByteBuf start) {
         int missing = LENGTH_SIZE - start.readableBytes();
         if (missing > 0) {
             start.writeBytes(in, Math.min(missing, in.readableBytes()));
@@ -89,17 +89,17 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
         int taken = Math.min(size - start.readableBytes(), in.readableBytes());
         boolean grows = start.writableBytes() < taken;
         if (grows) {
-            start.capacity(room(start.readableBytes() + taken, size, 2 * start.capacity()));
+            start.capacity(capacityFor(start.readableBytes() + taken, size, 2 * start.capacity()));
         }
         start.writeBytes(in, taken);
         if (start.readableBytes() < size) {
             if (grows) {
-                unfinished.holds(this, start.capacity());
+                unfinished.update(this, start.capacity());
             }
             return null;
         }
-        begun = null;
-        unfinished.ended(this);
+        partial = null;
+        unfinished.remove(this);
         return start.skipBytes(LENGTH_SIZE);
     }
 
@@ -107,10 +107,10 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
      * Returns the capacity for a frame of {@code size} bytes of which {@code received} have arrived: the full size if
      * that is justified, otherwise the larger of {@code received} and {@code minimum}.
      */
-    private int room(int came, int size, int least) {
-        return (long) came * WHOLE_FROM >= size && unfinished.ample(size)
+    private int capacityFor(int received, int size, int minimum) {
+        return (long) received * PREALLOCATE_DIVISOR >= size && unfinished.hasAmpleSpace(size)
                 ? size
-                : Math.min(Math.max(came, least), size);
+                : Math.min(Math.max(received, minimum), size);
     }
 
     private int checked(int length) {
@@ -125,7 +125,7 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
 
     /** Returns the memory held for a partial frame, in bytes. */
     int heldBytes() {
-        return begun == null ? 0 : begun.capacity();
+        return partial == null ? 0 : partial.capacity();
     }
 
     @Override
@@ -135,10 +135,10 @@ final class FrameSplitter implements UnfinishedFrames.Holder {
     }
 
     void close() {
-        if (begun != null) {
-            begun.release();
-            begun = null;
-            unfinished.ended(this);
+        if (partial != null) {
+            partial.release();
+            partial = null;
+            unfinished.remove(this);
         }
     }
 }

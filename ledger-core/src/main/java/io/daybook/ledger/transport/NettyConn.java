@@ -55,15 +55,15 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     private boolean started;
     private boolean reading = true;
     private boolean closed;
-    private boolean closedTold;
+    private boolean closeNotified;
     private @Nullable Throwable cause;
     // Whether TLS is active or being started.
     private boolean secured;
-    private boolean nothingMoreInClear;
+    private boolean plaintextEnded;
     private @Nullable String identity;
 
     private @Nullable ByteBuf chunk;
-    private boolean flushAsked;
+    private boolean flushScheduled;
     private int passBytes;
     private int unflushedBytes;
     private int chunkSize = CHUNK_SIZE_MIN;
@@ -95,7 +95,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         this.handler = handler;
         started = true;
         if (closed) {
-            tellClosed();
+            notifyClosed();
         } else {
             channel.config().setAutoRead(reading);
         }
@@ -131,19 +131,19 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     public boolean secureAfter(ByteBuf last) {
         checkLoop();
         TlsLayer layer = tls;
-        if (closed || secured || layer == null || !layer.takesUpgrades()) {
+        if (closed || secured || layer == null || !layer.allowsStartTls()) {
             last.release();
             return false;
         }
         secured = true;
-        nothingMoreInClear = true;
+        plaintextEnded = true;
         send(last);
         // Flush before the TLS handler is installed, so that this frame is sent in plaintext.
         flush();
         layer.upgrade(channel, this, () -> {
-            ConnHandler told = handler;
-            if (!closed && told != null) {
-                guarded(() -> told.onSecured(this));
+            ConnHandler target = handler;
+            if (!closed && target != null) {
+                guarded(() -> target.onSecured(this));
             }
         });
         return true;
@@ -165,11 +165,11 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         }
         int size = frame.readableBytes();
         if (size <= COPIED_BYTES_MAX) {
-            room(4 + size).writeInt(size).writeBytes(frame);
+            chunkWithSpace(4 + size).writeInt(size).writeBytes(frame);
             frame.release();
         } else {
-            room(4).writeInt(size);
-            pass(frame);
+            chunkWithSpace(4).writeInt(size);
+            writeByReference(frame);
         }
         flushLater(4 + size);
     }
@@ -184,26 +184,26 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         }
         int headSize = head.readableBytes();
         int bodySize = body.readableBytes();
-        room(4 + headSize).writeInt(headSize + bodySize).writeBytes(head);
+        chunkWithSpace(4 + headSize).writeInt(headSize + bodySize).writeBytes(head);
         head.release();
         if (bodySize <= COPIED_BYTES_MAX) {
-            room(bodySize).writeBytes(body, body.readerIndex(), bodySize);
+            chunkWithSpace(bodySize).writeBytes(body, body.readerIndex(), bodySize);
             body.release();
         } else {
-            pass(body);
+            writeByReference(body);
         }
         flushLater(4 + headSize + bodySize);
     }
 
     /** Returns a chunk that has space for {@code size} more bytes. */
-    private ByteBuf room(int size) {
+    private ByteBuf chunkWithSpace(int size) {
         ByteBuf current = chunk;
         if (current != null && current.writableBytes() >= size) {
             return current;
         }
         if (current != null) {
             chunk = null;
-            handOver(current);
+            writeChunk(current);
             chunkSize = Math.min(CHUNK_SIZE_MAX, chunkSize * 2);
         }
         current = allocator.directBuffer(Math.max(chunkSize, size));
@@ -212,7 +212,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     }
 
     /** Writes {@code large} by reference, after the bytes that are already in the chunk. */
-    private void pass(ByteBuf large) {
+    private void writeByReference(ByteBuf large) {
         ByteBuf before = chunk;
         if (before != null) {
             // Write the chunk's current content as a slice, and keep filling the rest of it.
@@ -226,7 +226,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         write(large, large.readableBytes());
     }
 
-    private void handOver(ByteBuf full) {
+    private void writeChunk(ByteBuf full) {
         if (full.isReadable()) {
             write(full, full.capacity());
         } else {
@@ -241,14 +241,14 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
             return;
         }
         queuedBytes += counted;
-        channel.write(buffer).addListener(done -> taken(counted));
+        channel.write(buffer).addListener(done -> onWritten(counted));
     }
 
     private void flushLater(int size) {
         passBytes += size;
         unflushedBytes += size;
-        if (!flushAsked) {
-            flushAsked = true;
+        if (!flushScheduled) {
+            flushScheduled = true;
             loop.afterPass(passEnd);
         }
         if (unflushedBytes >= FLUSH_BYTES) {
@@ -258,7 +258,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     }
 
     private void passEnd() {
-        flushAsked = false;
+        flushScheduled = false;
         if (passBytes <= chunkSize / 4 && chunkSize > CHUNK_SIZE_MIN) {
             chunkSize /= 2;
         }
@@ -270,7 +270,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         ByteBuf rest = chunk;
         chunk = null;
         if (rest != null) {
-            handOver(rest);
+            writeChunk(rest);
         }
         unflushedBytes = 0;
         channel.flush();
@@ -280,29 +280,29 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         }
         if (writable && queuedBytes > QUEUE_HIGH_BYTES && !closed) {
             writable = false;
-            loop.execute(() -> tellWritable(false));
+            loop.execute(() -> notifyWritable(false));
         }
     }
 
-    private void taken(int bytes) {
+    private void onWritten(int bytes) {
         queuedBytes -= bytes;
         if (backlog) {
-            onBacklogTaken();
+            onBacklogWritten();
         }
         if (!writable && queuedBytes < QUEUE_LOW_BYTES) {
             writable = true;
             if (!closed) {
-                loop.execute(() -> tellWritable(true));
+                loop.execute(() -> notifyWritable(true));
             }
         }
     }
 
-    private void onBacklogTaken() {
+    private void onBacklogWritten() {
         if (queuedBytes > 0 && !closed) {
-            unsent.taken(this, queuedBytes, loop.clock().nanos());
+            unsent.progressed(this, queuedBytes, loop.clock().nanos());
         } else {
             backlog = false;
-            unsent.ended(this);
+            unsent.remove(this);
         }
     }
 
@@ -313,10 +313,10 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
                 "the peer did not read %d bytes that it had requested".formatted(heldBytes), null));
     }
 
-    private void tellWritable(boolean now) {
-        ConnHandler told = handler;
-        if (!closed && told != null) {
-            guarded(() -> told.onWritable(this, now));
+    private void notifyWritable(boolean now) {
+        ConnHandler target = handler;
+        if (!closed && target != null) {
+            guarded(() -> target.onWritable(this, now));
         }
     }
 
@@ -350,7 +350,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
                     return;
                 }
                 receiver.onFrame(this, frame);
-                if (nothingMoreInClear) {
+                if (plaintextEnded) {
                     checkNothingFollows(in);
                 }
             }
@@ -367,7 +367,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
      * to the authenticated peer.
      */
     private void checkNothingFollows(ByteBuf in) {
-        nothingMoreInClear = false;
+        plaintextEnded = false;
         if (in.isReadable()) {
             throw new TransportException(
                     "%d bytes of plaintext followed the request to start TLS".formatted(in.readableBytes()), null);
@@ -380,8 +380,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
      */
     private void evicted(long heldBytes) {
         abort(new TransportException(
-                "the connection with %s was closed: it held %d bytes of an incomplete frame"
-                        .formatted(peer, heldBytes),
+                "the connection with %s was closed: it held %d bytes of an incomplete frame".formatted(peer, heldBytes),
                 null));
     }
 
@@ -453,14 +452,14 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
             chunk.release();
             chunk = null;
         }
-        tellClosed();
+        notifyClosed();
     }
 
-    private void tellClosed() {
-        ConnHandler told = handler;
-        if (started && !closedTold && told != null) {
-            closedTold = true;
-            guarded(() -> told.onClosed(this, cause));
+    private void notifyClosed() {
+        ConnHandler target = handler;
+        if (started && !closeNotified && target != null) {
+            closeNotified = true;
+            guarded(() -> target.onClosed(this, cause));
         }
     }
 

@@ -28,7 +28,7 @@ final class NettyLoop extends TaskLoop {
     private final Runnable tail = this::tail;
     private volatile boolean failed;
     // Confined to the loop.
-    private boolean afterPassAsked;
+    private boolean afterPassScheduled;
 
     NettyLoop(String name, Clock clock, FailureHandler failures, SingleThreadIoEventLoop events) {
         super(name, clock);
@@ -75,14 +75,14 @@ final class NettyLoop extends TaskLoop {
     @Override
     public void afterPass(Runnable task) {
         super.afterPass(task);
-        if (!afterPassAsked) {
-            afterPassAsked = true;
+        if (!afterPassScheduled) {
+            afterPassScheduled = true;
             events.executeAfterEventLoopIteration(tail);
         }
     }
 
     private void tail() {
-        afterPassAsked = false;
+        afterPassScheduled = false;
         runAfterPass();
     }
 
@@ -120,7 +120,7 @@ final class NettyLoop extends TaskLoop {
     }
 
     /** Fails the open promises. Called on the event loop's thread when it terminates. */
-    void ended() {
+    void onTerminated() {
         promises.end(new RejectedExecutionException(name() + " is closed"));
     }
 }

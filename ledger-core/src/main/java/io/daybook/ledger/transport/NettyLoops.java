@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 @Internal
 public final class NettyLoops implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NettyLoops.class);
-    private static final Duration END_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final MultiThreadIoEventLoopGroup group;
     private final List<NettyLoop> all;
@@ -68,7 +68,7 @@ public final class NettyLoops implements AutoCloseable {
         for (EventExecutor executor : group) {
             FairEventLoop events = (FairEventLoop) executor;
             NettyLoop loop = new NettyLoop(name + "-" + all.size(), clock, failures, events);
-            events.onEnd(loop::ended);
+            events.onEnd(loop::onTerminated);
             all.add(loop);
         }
         return new NettyLoops(group, List.copyOf(all));
@@ -87,18 +87,18 @@ public final class NettyLoops implements AutoCloseable {
     // The termination futures are awaited instead.
     @SuppressWarnings("FutureReturnValueIgnored")
     public void close() {
-        Check.state(!onOne(), "a loop of %s cannot wait for its own termination", all);
-        group.shutdownGracefully(0, END_PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        Deadline deadline = Deadline.after(SystemClock.INSTANCE, END_PATIENCE.plusSeconds(1));
+        Check.state(!inAnyLoop(), "a loop of %s cannot wait for its own termination", all);
+        group.shutdownGracefully(0, SHUTDOWN_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        Deadline deadline = Deadline.after(SystemClock.INSTANCE, SHUTDOWN_TIMEOUT.plusSeconds(1));
         for (NettyLoop loop : all) {
             long nanos = Math.max(0, deadline.remainingNanos(SystemClock.INSTANCE));
             if (!loop.events().terminationFuture().awaitUninterruptibly(nanos, TimeUnit.NANOSECONDS)) {
-                Throwable where = new Throwable("current stack of " + loop.name());
-                where.setStackTrace(loop.events().threadProperties().stackTrace());
+                Throwable stack = new Throwable("current stack of " + loop.name());
+                stack.setStackTrace(loop.events().threadProperties().stackTrace());
                 LOG.warn(
                         "{} does not stop because a callback on it has not returned; do not block in callbacks, or run them on your own executor",
                         loop.name(),
-                        where);
+                        stack);
             }
         }
     }
@@ -109,7 +109,7 @@ public final class NettyLoops implements AutoCloseable {
     }
 
     /** Returns whether the current thread is one of the loops. */
-    boolean onOne() {
+    boolean inAnyLoop() {
         for (NettyLoop loop : all) {
             if (loop.inLoop()) {
                 return true;

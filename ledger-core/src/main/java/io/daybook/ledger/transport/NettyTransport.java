@@ -57,26 +57,25 @@ import org.slf4j.LoggerFactory;
 public final class NettyTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
 
-    private static final int READ_SIZE_FIRST = 8 << 10;
+    private static final int INITIAL_READ_SIZE = 8 << 10;
     // Large enough for several group adds, so that few frames span two reads.
     private static final int READ_SIZE_MAX = 256 << 10;
     private static final int BACKLOG = 1024;
-    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
     private final NettyLoops loops;
     private final int frameSizeMax;
     private final int acceptedMax;
     // The number of open inbound connections.
-    private final AtomicInteger accepted =
-            new AtomicInteger();
+    private final AtomicInteger accepted = new AtomicInteger();
     // Used from any thread.
     private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
     // Resolves host names. Used from any thread.
-    private final ThreadLoop names;
+    private final ThreadLoop resolverLoop;
     // Null if TLS is off.
     private final @Nullable TlsLayer tls;
     // Each value is confined to its loop.
-    private final Map<Loop, Held> held;
+    private final Map<Loop, FrameBudgets> budgets;
     private volatile boolean closed;
 
     private NettyTransport(
@@ -84,17 +83,17 @@ public final class NettyTransport implements Transport {
             int frameSizeMax,
             long heldBytesMax,
             int acceptedMax,
-            ThreadLoop names,
+            ThreadLoop resolverLoop,
             @Nullable TlsLayer tls) {
         List<Loop> all = loops.loops().all();
         long share = heldBytesMax / all.size();
-        Map<Loop, Held> each = new LinkedHashMap<>();
-        all.forEach(loop -> each.put(loop, new Held(new UnfinishedFrames(share), new UnsentFrames(share))));
-        this.held = Collections.unmodifiableMap(each);
+        Map<Loop, FrameBudgets> each = new LinkedHashMap<>();
+        all.forEach(loop -> each.put(loop, new FrameBudgets(new UnfinishedFrames(share), new UnsentFrames(share))));
+        this.budgets = Collections.unmodifiableMap(each);
         this.loops = loops;
         this.frameSizeMax = frameSizeMax;
         this.acceptedMax = acceptedMax;
-        this.names = names;
+        this.resolverLoop = resolverLoop;
         this.tls = tls;
     }
 
@@ -149,8 +148,9 @@ public final class NettyTransport implements Transport {
                 "the frame size limit must be from 5B to 1GiB, not %s",
                 frameSizeMax);
         TlsLayer layer = TlsLayer.open(tls, loops.first().name());
-        ThreadLoop names = ThreadLoop.start(loops.first().name() + "-names", SystemClock.INSTANCE);
-        return new NettyTransport(loops, frameSizeMax.intBytes(), heldMax.bytes(), burstMax(acceptedMax), names, layer);
+        ThreadLoop resolverLoop = ThreadLoop.start(loops.first().name() + "-names", SystemClock.INSTANCE);
+        return new NettyTransport(
+                loops, frameSizeMax.intBytes(), heldMax.bytes(), burstMax(acceptedMax), resolverLoop, layer);
     }
 
     /** Returns how many inbound connections can briefly be open on a transport with the given {@code acceptedMax}. */
@@ -173,13 +173,13 @@ public final class NettyTransport implements Transport {
                     .channel(NettyLoops.serverChannelType())
                     .option(ChannelOption.SO_REUSEADDR, true)
                     .option(ChannelOption.SO_BACKLOG, BACKLOG)
-                    .handler(new Entrance())
+                    .handler(new ConnectionLimiter())
                     .childOption(ChannelOption.TCP_NODELAY, true)
                     .childOption(ChannelOption.SO_KEEPALIVE, true)
                     .childOption(ChannelOption.AUTO_READ, false)
                     .childOption(ChannelOption.ALLOCATOR, Buffers.POOL)
                     .childOption(ChannelOption.RECVBUF_ALLOCATOR, readSizes())
-                    .childHandler(new Accepting(acceptor))
+                    .childHandler(new InboundInitializer(acceptor))
                     .bind(address)
                     .addListener((ChannelFuture bound) -> bound(bound, at, promise));
         });
@@ -230,7 +230,7 @@ public final class NettyTransport implements Transport {
         Promise<Conn> promise = loop.promise();
         NettyLoop owner = (NettyLoop) loop;
         long deadline = owner.clock().nanos() + timeout.toNanos();
-        Loop.Timer patience = owner.schedule(
+        Loop.Timer connectTimer = owner.schedule(
                 timeout.toNanos(),
                 () -> promise.completeExceptionally(new TransportException(
                         "cannot connect to %s: no connection within %s".formatted(to, timeout), null)));
@@ -238,7 +238,7 @@ public final class NettyTransport implements Transport {
                 to,
                 (address, failure) -> owner.run(() -> {
                     if (address == null || closed) {
-                        patience.cancel();
+                        connectTimer.cancel();
                         promise.completeExceptionally(new TransportException(
                                 "cannot connect to %s: %s"
                                         .formatted(to, closed ? "the transport is closed" : reason(failure)),
@@ -251,7 +251,7 @@ public final class NettyTransport implements Transport {
                                 owner,
                                 handler,
                                 promise,
-                                patience,
+                                connectTimer,
                                 deadline - owner.clock().nanos());
                     }
                 }));
@@ -265,7 +265,7 @@ public final class NettyTransport implements Transport {
             NettyLoop loop,
             ConnHandler handler,
             Promise<Conn> promise,
-            Loop.Timer patience,
+            Loop.Timer connectTimer,
             long nanos) {
         int millis = (int) Math.max(1, Math.min(Integer.MAX_VALUE, nanos / 1_000_000 + 1));
         new Bootstrap()
@@ -287,10 +287,10 @@ public final class NettyTransport implements Transport {
                 .connect(address)
                 .addListener((ChannelFuture done) -> {
                     if (tls == null || peer == null || !done.isSuccess()) {
-                        patience.cancel();
+                        connectTimer.cancel();
                         connected(done, to, handler, promise);
                     } else {
-                        encrypt(tls, done, peer, handler, promise, patience);
+                        encrypt(tls, done, peer, handler, promise, connectTimer);
                     }
                 });
     }
@@ -301,7 +301,7 @@ public final class NettyTransport implements Transport {
             Peer peer,
             ConnHandler handler,
             Promise<Conn> promise,
-            Loop.Timer patience) {
+            Loop.Timer connectTimer) {
         Channel channel = done.channel();
         promise.whenComplete((conn, failure) -> {
             if (failure != null) {
@@ -310,7 +310,7 @@ public final class NettyTransport implements Transport {
             }
         });
         layer.connect(channel, peer, failure -> {
-            patience.cancel();
+            connectTimer.cancel();
             if (failure == null) {
                 connected(done, peer.address(), handler, promise);
             } else {
@@ -339,12 +339,13 @@ public final class NettyTransport implements Transport {
     }
 
     private NettyConn conn(Channel channel, NettyLoop loop, HostPort peer) {
-        Held its = Objects.requireNonNull(held.get(loop), "the loop does not belong to this transport");
-        return new NettyConn(channel, loop, peer, frameSizeMax, its.unfinished, its.unsent, tls);
+        FrameBudgets loopBudgets =
+                Objects.requireNonNull(budgets.get(loop), "the loop does not belong to this transport");
+        return new NettyConn(channel, loop, peer, frameSizeMax, loopBudgets.unfinished, loopBudgets.unsent, tls);
     }
 
     /** The memory accounting of one loop's connections. */
-    private record Held(UnfinishedFrames unfinished, UnsentFrames unsent) {}
+    private record FrameBudgets(UnfinishedFrames unfinished, UnsentFrames unsent) {}
 
     /**
      * Registers a channel to be closed with the transport. If the transport is already closed, closes the channel and
@@ -361,24 +362,24 @@ public final class NettyTransport implements Transport {
     }
 
     private static AdaptiveRecvByteBufAllocator readSizes() {
-        return new AdaptiveRecvByteBufAllocator(512, READ_SIZE_FIRST, READ_SIZE_MAX);
+        return new AdaptiveRecvByteBufAllocator(512, INITIAL_READ_SIZE, READ_SIZE_MAX);
     }
 
     /** Resolves a host. An IP address literal is handled on the current thread, and a name on the resolver thread. */
-    private void resolve(HostPort at, Resolved then) {
+    private void resolve(HostPort at, ResolveCallback callback) {
         byte[] literal = NetUtil.createByteArrayFromIpAddressString(at.host());
         try {
             if (literal != null) {
-                then.resolved(new InetSocketAddress(InetAddress.getByAddress(at.host(), literal), at.port()), null);
+                callback.resolved(new InetSocketAddress(InetAddress.getByAddress(at.host(), literal), at.port()), null);
                 return;
             }
-            names.execute(() -> lookUp(at, then));
+            resolverLoop.execute(() -> lookUp(at, callback));
         } catch (UnknownHostException | RejectedExecutionException refused) {
-            then.resolved(null, refused);
+            callback.resolved(null, refused);
         }
     }
 
-    private static void lookUp(HostPort at, Resolved then) {
+    private static void lookUp(HostPort at, ResolveCallback callback) {
         InetSocketAddress address = null;
         UnknownHostException failure = null;
         try {
@@ -387,7 +388,7 @@ public final class NettyTransport implements Transport {
             failure = unknown;
         }
         try {
-            then.resolved(address, failure);
+            callback.resolved(address, failure);
         } catch (RejectedExecutionException gone) {
             LOG.debug("the loop that was resolving {} has stopped", at.host());
         }
@@ -406,7 +407,7 @@ public final class NettyTransport implements Transport {
     @Override
     public void close() {
         closed = true;
-        names.close();
+        resolverLoop.close();
         for (Channel channel : channels) {
             NettyConn conn = channel.pipeline().get(NettyConn.class);
             if (conn != null) {
@@ -415,7 +416,7 @@ public final class NettyTransport implements Transport {
                 channel.close();
             }
         }
-        Deadline deadline = Deadline.after(SystemClock.INSTANCE, CLOSE_PATIENCE);
+        Deadline deadline = Deadline.after(SystemClock.INSTANCE, CLOSE_TIMEOUT);
         channels.forEach(channel -> awaitClosed(channel, deadline));
         if (tls != null) {
             // Close TLS last, because the connections need it to send close_notify.
@@ -425,18 +426,18 @@ public final class NettyTransport implements Transport {
 
     /** Waits until {@code channel} is closed or the deadline expires. Does not wait if called on one of the loops. */
     private void awaitClosed(Channel channel, Deadline deadline) {
-        if (!loops.onOne() && !channel.eventLoop().isShuttingDown()) {
+        if (!loops.inAnyLoop() && !channel.eventLoop().isShuttingDown()) {
             long nanos = Math.max(0, deadline.remainingNanos(SystemClock.INSTANCE));
             channel.closeFuture().awaitUninterruptibly(nanos, TimeUnit.NANOSECONDS);
         }
     }
 
-    private interface Resolved {
+    private interface ResolveCallback {
         void resolved(@Nullable InetSocketAddress address, @Nullable Throwable failure);
     }
 
     /** Closes inbound connections above the limit before Netty registers them. Runs on the listener's loop. */
-    private final class Entrance extends ChannelInboundHandlerAdapter {
+    private final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             Channel channel = (Channel) message;
@@ -456,7 +457,7 @@ public final class NettyTransport implements Transport {
      */
     private static final class AcceptFailures extends ChannelInboundHandlerAdapter {
         // A series has ended after this long without a failure.
-        private static final long OVER_NANOS = TimeUnit.SECONDS.toNanos(10);
+        private static final long QUIET_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
         private final HostPort at;
         private long lastNanos;
@@ -469,11 +470,8 @@ public final class NettyTransport implements Transport {
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
             long now = SystemClock.INSTANCE.nanos();
-            if (!failed || now - lastNanos > OVER_NANOS) {
-                LOG.warn(
-                        "cannot accept connections at {}: {}; retrying every second",
-                        at,
-                        failure.getMessage());
+            if (!failed || now - lastNanos > QUIET_PERIOD_NANOS) {
+                LOG.warn("cannot accept connections at {}: {}; retrying every second", at, failure.getMessage());
             }
             failed = true;
             lastNanos = now;
@@ -481,10 +479,10 @@ public final class NettyTransport implements Transport {
     }
 
     /** Sets up each accepted connection with its loop and its handler. */
-    private final class Accepting extends ChannelInitializer<Channel> {
+    private final class InboundInitializer extends ChannelInitializer<Channel> {
         private final Acceptor acceptor;
 
-        Accepting(Acceptor acceptor) {
+        InboundInitializer(Acceptor acceptor) {
             this.acceptor = acceptor;
         }
 
@@ -505,7 +503,7 @@ public final class NettyTransport implements Transport {
             if (!track(channel)) {
                 return;
             }
-            if (tls != null && tls.fromTheStart()) {
+            if (tls != null && tls.requiresTls()) {
                 tls.accept(channel, conn, acceptor, () -> conn.start(acceptor.accept(conn)));
             } else {
                 conn.start(acceptor.accept(conn));
@@ -531,7 +529,7 @@ public final class NettyTransport implements Transport {
         @Override
         public void close() {
             channel.close();
-            awaitClosed(channel, Deadline.after(SystemClock.INSTANCE, CLOSE_PATIENCE));
+            awaitClosed(channel, Deadline.after(SystemClock.INSTANCE, CLOSE_TIMEOUT));
         }
     }
 }

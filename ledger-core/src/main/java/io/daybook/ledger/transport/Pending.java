@@ -30,7 +30,7 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     }
 
     /** Starts the timeout at {@code nowNanos}. */
-    void startsAt(long nowNanos) {
+    void startTimeout(long nowNanos) {
         deadlineNanos = nowNanos + timeoutNanos;
     }
 
@@ -58,7 +58,7 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     /**
      * Returns whether {@code response}, which has this request's key, is a valid response to it. Borrows the response.
      */
-    abstract boolean fits(Response response);
+    abstract boolean matches(Response response);
 
     /** Returns whether a matching {@code response} is the last one for this request. Borrows the response. */
     boolean isLast(Response response) {
@@ -66,7 +66,7 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     }
 
     /** Delivers a response, which may be a partial one. Takes ownership of it. */
-    abstract void answer(BookieId bookie, Response response);
+    abstract void complete(BookieId bookie, Response response);
 
     /** Reports that no response will arrive. */
     abstract void fail(BookieId bookie, UnreachableException failure);

@@ -27,14 +27,14 @@ final class PendingAdd extends Pending {
     }
 
     @Override
-    boolean fits(Response response) {
+    boolean matches(Response response) {
         return response instanceof Response.Add add
                 ? add.ledgerId() == ledgerId && add.entryId() == entryId
                 : response instanceof Response.Plain plain && plain.status() != Status.OK;
     }
 
     @Override
-    void answer(BookieId bookie, Response response) {
+    void complete(BookieId bookie, Response response) {
         answer(bookie, response.status());
     }
 

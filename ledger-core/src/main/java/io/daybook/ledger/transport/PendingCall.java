@@ -39,26 +39,26 @@ final class PendingCall<R extends Response> extends Pending {
     }
 
     @Override
-    boolean fits(Response response) {
+    boolean matches(Response response) {
         if (response instanceof Response.Plain plain) {
             return responseType == Response.Plain.class || plain.status() != Status.OK;
         }
-        return responseType.isInstance(response) && response.ledgerId() == ledgerId && fitsEntry(response);
+        return responseType.isInstance(response) && response.ledgerId() == ledgerId && matchesEntry(response);
     }
 
-    private boolean fitsEntry(Response response) {
-        if (response instanceof Response.Read read && request instanceof Request.Read asked) {
-            return read.entryId() == asked.entryId()
-                    || (asked.longPoll() && asked.piggyback() && read.entryId() == asked.previousLac() + 1);
+    private boolean matchesEntry(Response response) {
+        if (response instanceof Response.Read read && request instanceof Request.Read sent) {
+            return read.entryId() == sent.entryId()
+                    || (sent.longPoll() && sent.piggyback() && read.entryId() == sent.previousLac() + 1);
         }
-        if (response instanceof Response.Add add && request instanceof Request.Add asked) {
-            return add.entryId() == asked.entryId();
+        if (response instanceof Response.Add add && request instanceof Request.Add sent) {
+            return add.entryId() == sent.entryId();
         }
         return true;
     }
 
     @Override
-    void answer(BookieId bookie, Response response) {
+    void complete(BookieId bookie, Response response) {
         Response typed = responseType.isInstance(response) ? response : Response.refusing(request, response.status());
         if (!promise.complete(responseType.cast(typed))) {
             typed.release();

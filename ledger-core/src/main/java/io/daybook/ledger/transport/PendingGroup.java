@@ -18,18 +18,18 @@ final class PendingGroup extends Pending {
     private final int count;
     private final Bookies.AddListener listener;
     // The number of entries that no response has reported yet.
-    private int open;
+    private int remaining;
     // Their size, estimated as if all entries were equally large.
     private int bytes;
     // The entries that partial responses have reported. Null until there is a partial response.
-    private @Nullable BitSet told;
+    private @Nullable BitSet reported;
 
     PendingGroup(Request.GroupAdd group, long timeoutNanos, Bookies.AddListener listener) {
         super(Operation.GROUP_ADD, EntryGroup.firstLedger(group.entries()), timeoutNanos);
         this.count = group.count();
         this.bytes = group.entries().readableBytes();
         this.listener = listener;
-        this.open = count;
+        this.remaining = count;
     }
 
     @Override
@@ -38,7 +38,7 @@ final class PendingGroup extends Pending {
     }
 
     @Override
-    boolean fits(Response response) {
+    boolean matches(Response response) {
         if (!(response instanceof Response.GroupAdd group)) {
             return response instanceof Response.Plain && response.status() != Status.OK;
         }
@@ -46,42 +46,42 @@ final class PendingGroup extends Pending {
             return true;
         }
         AddOutcomes outcomes = group.outcomes();
-        boolean fits = outcomes.count() == count && outcomes.told() > 0;
+        boolean valid = outcomes.count() == count && outcomes.reported() > 0;
         int from = 0;
-        for (int run = 0; run < outcomes.runs() && fits; run++) {
-            fits = outcomes.status(run) == null || !toldBefore(from, outcomes.end(run));
+        for (int run = 0; run < outcomes.runs() && valid; run++) {
+            valid = outcomes.status(run) == null || !anyReported(from, outcomes.end(run));
             from = outcomes.end(run);
         }
-        return fits;
+        return valid;
     }
 
     @Override
     int settledBy(Response response) {
         AddOutcomes outcomes = outcomes(response);
-        return outcomes == null ? bytes : (int) ((long) bytes * outcomes.told() / open);
+        return outcomes == null ? bytes : (int) ((long) bytes * outcomes.reported() / remaining);
     }
 
     @Override
     boolean isLast(Response response) {
         AddOutcomes outcomes = outcomes(response);
-        return outcomes == null || outcomes.told() == open;
+        return outcomes == null || outcomes.reported() == remaining;
     }
 
     @Override
-    void answer(BookieId bookie, Response response) {
+    void complete(BookieId bookie, Response response) {
         AddOutcomes outcomes = outcomes(response);
         if (outcomes == null) {
-            endOpen(bookie, response.status(), null);
+            completeRemaining(bookie, response.status(), null);
             return;
         }
-        if (!isLast(response) && told == null) {
-            told = new BitSet(count);
+        if (!isLast(response) && reported == null) {
+            reported = new BitSet(count);
         }
         bytes -= settledBy(response);
-        open -= outcomes.told();
-        if (told != null) {
+        remaining -= outcomes.reported();
+        if (reported != null) {
             // Update the state before the callbacks run.
-            note(told, outcomes);
+            markReported(reported, outcomes);
         }
         int from = 0;
         for (int run = 0; run < outcomes.runs(); run++) {
@@ -95,11 +95,11 @@ final class PendingGroup extends Pending {
 
     @Override
     void fail(BookieId bookie, UnreachableException failure) {
-        endOpen(bookie, Status.UNKNOWN_STATE, failure);
+        completeRemaining(bookie, Status.UNKNOWN_STATE, failure);
     }
 
-    private void endOpen(BookieId bookie, Status status, @Nullable UnreachableException failure) {
-        BitSet before = told;
+    private void completeRemaining(BookieId bookie, Status status, @Nullable UnreachableException failure) {
+        BitSet before = reported;
         int from = 0;
         while (from < count) {
             int to = before == null ? count : before.nextSetBit(from);
@@ -109,7 +109,7 @@ final class PendingGroup extends Pending {
             }
             from = before == null ? count : before.nextClearBit(to);
         }
-        open = 0;
+        remaining = 0;
     }
 
     /** Returns the per-entry results of a response, or null if its one status applies to all unreported entries. */
@@ -117,18 +117,18 @@ final class PendingGroup extends Pending {
         return response instanceof Response.GroupAdd group && group.status() == Status.OK ? group.outcomes() : null;
     }
 
-    private static void note(BitSet told, AddOutcomes outcomes) {
+    private static void markReported(BitSet reported, AddOutcomes outcomes) {
         int from = 0;
         for (int run = 0; run < outcomes.runs(); run++) {
             if (outcomes.status(run) != null) {
-                told.set(from, outcomes.end(run));
+                reported.set(from, outcomes.end(run));
             }
             from = outcomes.end(run);
         }
     }
 
-    private boolean toldBefore(int from, int to) {
-        BitSet before = told;
+    private boolean anyReported(int from, int to) {
+        BitSet before = reported;
         int next = before == null ? -1 : before.nextSetBit(from);
         return next >= 0 && next < to;
     }

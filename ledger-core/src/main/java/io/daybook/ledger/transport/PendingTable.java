@@ -47,10 +47,10 @@ final class PendingTable {
     }
 
     /** Removes and returns all requests that match {@code filter}. */
-    List<Pending> removeIf(Predicate<Pending> wanted) {
+    List<Pending> removeIf(Predicate<Pending> filter) {
         List<Pending> removed = new ArrayList<>();
         for (Pending pending : slots) {
-            if (pending != null && wanted.test(pending)) {
+            if (pending != null && filter.test(pending)) {
                 removed.add(pending);
             }
         }
@@ -76,8 +76,8 @@ final class PendingTable {
     /**
      * Returns the earliest deadline among the requests that have not timed out, or {@code fallback} if none is earlier.
      */
-    long earliestDeadline(long none) {
-        long earliest = none;
+    long earliestDeadline(long fallback) {
+        long earliest = fallback;
         for (Pending pending : slots) {
             if (pending != null && !pending.abandoned && pending.deadlineNanos - earliest < 0) {
                 earliest = pending.deadlineNanos;
@@ -89,9 +89,9 @@ final class PendingTable {
     /** Returns the index of the key, or of the free slot where it would be inserted. */
     private int find(long keyA, long keyB, Operation operation) {
         int mask = slots.length - 1;
-        int at = home(keyA, keyB, mask);
-        for (Pending there = slots[at]; there != null; there = slots[at]) {
-            if (there.keyB == keyB && there.keyA == keyA && there.operation == operation) {
+        int at = idealIndex(keyA, keyB, mask);
+        for (Pending occupant = slots[at]; occupant != null; occupant = slots[at]) {
+            if (occupant.keyB == keyB && occupant.keyA == keyA && occupant.operation == operation) {
                 return at;
             }
             at = at + 1 & mask;
@@ -99,7 +99,7 @@ final class PendingTable {
         return at;
     }
 
-    private static int home(long keyA, long keyB, int mask) {
+    private static int idealIndex(long keyA, long keyB, int mask) {
         long mixed = (keyA * 0x9E3779B97F4A7C15L + keyB) * 0x9E3779B97F4A7C15L;
         return (int) (mixed >>> 40) & mask;
     }
@@ -109,10 +109,10 @@ final class PendingTable {
         int mask = slots.length - 1;
         int hole = at;
         int next = at + 1 & mask;
-        for (Pending there = slots[next]; there != null; there = slots[next]) {
-            int home = home(there.keyA, there.keyB, mask);
-            if ((next - home & mask) >= (next - hole & mask)) {
-                slots[hole] = there;
+        for (Pending occupant = slots[next]; occupant != null; occupant = slots[next]) {
+            int idealIndex = idealIndex(occupant.keyA, occupant.keyB, mask);
+            if ((next - idealIndex & mask) >= (next - hole & mask)) {
+                slots[hole] = occupant;
                 hole = next;
             }
             next = next + 1 & mask;

@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * number of concurrent inbound handshakes is limited. Methods must be called on the connection's loop.
  */
 final class TlsLayer implements AutoCloseable {
-    private static final long HANDSHAKE_MILLIS_MAX = TimeUnit.SECONDS.toMillis(10);
-    private static final long FAREWELL_MILLIS_MAX = TimeUnit.SECONDS.toMillis(1);
+    private static final long HANDSHAKE_TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(10);
+    private static final long CLOSE_NOTIFY_TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
     private final TlsMode mode;
     private final TlsContexts contexts;
-    private final UnprovenLimit unproven = new UnprovenLimit();
+    private final UnauthenticatedLimit unauthenticated = new UnauthenticatedLimit();
 
     private TlsLayer(TlsMode mode, TlsContexts contexts) {
         this.mode = mode;
@@ -49,17 +49,17 @@ final class TlsLayer implements AutoCloseable {
     }
 
     /** Called once with the result of a handshake: null on success, otherwise the failure. */
-    private interface End extends Consumer<@Nullable Throwable> {}
+    private interface HandshakeCallback extends Consumer<@Nullable Throwable> {}
 
     // ---- inbound connections
 
     /** Returns whether inbound connections must use TLS from the first byte. */
-    boolean fromTheStart() {
+    boolean requiresTls() {
         return mode == TlsMode.REQUIRED;
     }
 
     /** Returns whether inbound connections may start in plaintext and then request TLS. */
-    boolean takesUpgrades() {
+    boolean allowsStartTls() {
         return mode == TlsMode.COMPATIBLE;
     }
 
@@ -68,19 +68,21 @@ final class TlsLayer implements AutoCloseable {
      * any data is read. Otherwise closes the connection and notifies {@code acceptor}. If the peer disconnects before
      * the handshake completes, any data that it sent is discarded.
      */
-    void accept(Channel channel, NettyConn conn, Transport.Acceptor acceptor, Runnable proved) {
+    void accept(Channel channel, NettyConn conn, Transport.Acceptor acceptor, Runnable onAuthenticated) {
         HostPort peer = conn.peer();
-        if (!unproven.enter(peer.host())) {
+        if (!unauthenticated.enter(peer.host())) {
             acceptor.onRefused(
-                    peer, new TransportException("too many unauthenticated connections, in total or from this address", null));
+                    peer,
+                    new TransportException(
+                            "too many unauthenticated connections, in total or from this address", null));
             channel.close();
             return;
         }
         serve(channel, true, (ssl, failure) -> {
-            unproven.leave(peer.host());
+            unauthenticated.leave(peer.host());
             if (failure == null) {
                 conn.secured(identity(ssl));
-                proved.run();
+                onAuthenticated.run();
             } else {
                 acceptor.onRefused(peer, failed(failure));
                 channel.close();
@@ -103,20 +105,20 @@ final class TlsLayer implements AutoCloseable {
         });
     }
 
-    private void serve(Channel channel, boolean certified, HandshakeEnd.Listener end) {
+    private void serve(Channel channel, boolean requireCertificate, HandshakeWatcher.Listener callback) {
         SslHandler ssl = contexts.server().newHandler(channel.alloc(), contexts.executor());
-        if (certified) {
+        if (requireCertificate) {
             ssl.engine().setNeedClientAuth(true);
         } else {
             ssl.engine().setWantClientAuth(true);
         }
-        begin(channel, ssl, end);
+        begin(channel, ssl, callback);
     }
 
-    private static void begin(Channel channel, SslHandler ssl, HandshakeEnd.Listener end) {
-        ssl.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS_MAX);
-        ssl.setCloseNotifyFlushTimeoutMillis(FAREWELL_MILLIS_MAX);
-        channel.pipeline().addFirst(new HandshakeEnd(ssl, end));
+    private static void begin(Channel channel, SslHandler ssl, HandshakeWatcher.Listener callback) {
+        ssl.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT_MILLIS);
+        ssl.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_TIMEOUT_MILLIS);
+        channel.pipeline().addFirst(new HandshakeWatcher(ssl, callback));
         channel.pipeline().addFirst(ssl);
         // The handshake needs to read. The connection controls reading once it has started.
         channel.config().setAutoRead(true);
@@ -128,19 +130,19 @@ final class TlsLayer implements AutoCloseable {
      * Secures a connection to {@code peer} as the TLS mode requires. {@code callback} is called once, with null if the
      * connection can be used.
      */
-    void connect(Channel channel, Transport.Peer peer, Consumer<@Nullable Throwable> end) {
+    void connect(Channel channel, Transport.Peer peer, Consumer<@Nullable Throwable> callback) {
         if (peer.tls()) {
-            handshake(channel, peer, end::accept);
+            handshake(channel, peer, callback::accept);
             return;
         }
         channel.pipeline().addFirst(new UpgradeRequest(accepted -> {
-            if (accepted == UpgradeRequest.Answer.ACCEPTED) {
-                handshake(channel, peer, end::accept);
-            } else if (accepted == UpgradeRequest.Answer.REFUSED && mode == TlsMode.COMPATIBLE) {
-                end.accept(null);
+            if (accepted == UpgradeRequest.Result.ACCEPTED) {
+                handshake(channel, peer, callback::accept);
+            } else if (accepted == UpgradeRequest.Result.REFUSED && mode == TlsMode.COMPATIBLE) {
+                callback.accept(null);
             } else {
-                end.accept(new TransportException(
-                        accepted == UpgradeRequest.Answer.REFUSED
+                callback.accept(new TransportException(
+                        accepted == UpgradeRequest.Result.REFUSED
                                 ? "the bookie does not support TLS, and tls.mode is required"
                                 : "the bookie closed the connection in response to the request to start TLS",
                         null));
@@ -149,18 +151,20 @@ final class TlsLayer implements AutoCloseable {
         channel.config().setAutoRead(true);
     }
 
-    private void handshake(Channel channel, Transport.Peer peer, End end) {
+    private void handshake(Channel channel, Transport.Peer peer, HandshakeCallback callback) {
         HostPort address = peer.address();
         SslHandler handler =
                 contexts.client().newHandler(channel.alloc(), address.host(), address.port(), contexts.executor());
         begin(channel, handler, (ssl, failure) -> {
             if (failure != null) {
-                end.accept(failed(failure));
+                callback.accept(failed(failure));
                 return;
             }
-            X509Certificate shown = certificate(ssl);
-            String wrong = shown == null ? "the bookie presented no certificate" : wrongName(PeerName.of(shown), peer);
-            end.accept(wrong == null ? null : new TransportException(wrong, null));
+            X509Certificate presented = certificate(ssl);
+            String wrong = presented == null
+                    ? "the bookie presented no certificate"
+                    : nameMismatch(PeerName.of(presented), peer);
+            callback.accept(wrong == null ? null : new TransportException(wrong, null));
         });
     }
 
@@ -169,24 +173,25 @@ final class TlsLayer implements AutoCloseable {
      * certificate without a Daybook name, such as that of an Apache BookKeeper bookie, is accepted, because only its
      * host can be verified.
      */
-    private @Nullable String wrongName(@Nullable PeerName shown, Transport.Peer wanted) {
-        if (shown == null) {
+    private @Nullable String nameMismatch(@Nullable PeerName presented, Transport.Peer expected) {
+        if (presented == null) {
             return null;
         }
         PeerName own = contexts.credentials().name();
-        if (!shown.kind().equals(PeerName.BOOKIE) || !shown.name().equals(wanted.id())) {
-            return "the bookie's certificate belongs to %s".formatted(shown);
+        if (!presented.kind().equals(PeerName.BOOKIE) || !presented.name().equals(expected.id())) {
+            return "the bookie's certificate belongs to %s".formatted(presented);
         }
-        return own == null || own.cluster().equals(shown.cluster())
+        return own == null || own.cluster().equals(presented.cluster())
                 ? null
-                : "the bookie's certificate belongs to cluster '%s', but this process belongs to '%s'".formatted(shown.cluster(), own.cluster());
+                : "the bookie's certificate belongs to cluster '%s', but this process belongs to '%s'"
+                        .formatted(presented.cluster(), own.cluster());
     }
 
     // ---- certificates
 
     private static @Nullable String identity(SslHandler ssl) {
-        X509Certificate shown = certificate(ssl);
-        return shown == null ? null : PeerName.identity(shown);
+        X509Certificate presented = certificate(ssl);
+        return presented == null ? null : PeerName.identity(presented);
     }
 
     private static @Nullable X509Certificate certificate(SslHandler ssl) {
@@ -212,12 +217,12 @@ final class TlsLayer implements AutoCloseable {
     }
 
     /** A handler that follows the TLS handler, reports the result of the handshake, and then removes itself. */
-    private static final class HandshakeEnd extends ChannelInboundHandlerAdapter {
+    private static final class HandshakeWatcher extends ChannelInboundHandlerAdapter {
         private final SslHandler ssl;
         private final Listener listener;
-        private boolean told;
+        private boolean notified;
 
-        HandshakeEnd(SslHandler ssl, Listener listener) {
+        HandshakeWatcher(SslHandler ssl, Listener listener) {
             this.ssl = ssl;
             this.listener = listener;
         }
@@ -229,7 +234,8 @@ final class TlsLayer implements AutoCloseable {
 
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
-            if (event instanceof SslHandshakeCompletionEvent completion) { tell(completion.cause());
+            if (event instanceof SslHandshakeCompletionEvent completion) {
+                notifyOnce(completion.cause());
                 if (!context.isRemoved()) {
                     context.pipeline().remove(this);
                 }
@@ -240,12 +246,12 @@ final class TlsLayer implements AutoCloseable {
 
         @Override
         public void handlerRemoved(ChannelHandlerContext context) {
-            tell(new TransportException("the connection was closed during the handshake", null));
+            notifyOnce(new TransportException("the connection was closed during the handshake", null));
         }
 
-        private void tell(@Nullable Throwable failure) {
-            if (!told) {
-                told = true;
+        private void notifyOnce(@Nullable Throwable failure) {
+            if (!notified) {
+                notified = true;
                 listener.ended(ssl, failure);
             }
         }

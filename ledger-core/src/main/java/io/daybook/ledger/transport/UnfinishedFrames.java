@@ -28,28 +28,28 @@ final class UnfinishedFrames {
     }
 
     /** Returns whether half of the limit would remain free after allocating {@code more} bytes. */
-    boolean ample(int more) {
+    boolean hasAmpleSpace(int more) {
         return bytes + more <= bytesMax / 2;
     }
 
     /** Records that {@code holder} now holds {@code heldBytes}, and evicts other holders if the limit is exceeded. */
-    void holds(Holder holder, int now) {
+    void update(Holder holder, int heldBytes) {
         // An existing holder keeps its position in the order.
-        Integer before = held.put(holder, now);
-        bytes += now - (before == null ? 0 : before);
+        Integer before = held.put(holder, heldBytes);
+        bytes += heldBytes - (before == null ? 0 : before);
         while (bytes > bytesMax && held.size() > 1) {
             Iterator<Map.Entry<Holder, Integer>> oldest = held.entrySet().iterator();
             Map.Entry<Holder, Integer> first = oldest.next();
             Map.Entry<Holder, Integer> victim = first.getKey() == holder ? oldest.next() : first;
             int size = victim.getValue();
             Holder evicted = victim.getKey();
-            ended(evicted);
+            remove(evicted);
             evicted.evict(size);
         }
     }
 
     /** Records that {@code holder} no longer has a partial frame. */
-    void ended(Holder holder) {
+    void remove(Holder holder) {
         Integer before = held.remove(holder);
         if (before != null) {
             bytes -= before;

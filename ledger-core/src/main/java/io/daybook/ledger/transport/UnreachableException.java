@@ -12,7 +12,7 @@ public final class UnreachableException extends DaybookException {
     private static final long serialVersionUID = 1;
 
     private final boolean sent;
-    private final boolean hungUp;
+    private final boolean possiblyOversized;
 
     /**
      * Creates the exception.
@@ -29,10 +29,10 @@ public final class UnreachableException extends DaybookException {
      * @param sent whether the request may have reached the bookie
      * @param possiblyOversized see {@link #possiblyOversized()}
      */
-    public UnreachableException(boolean sent, boolean hungUp, String message, @Nullable Throwable cause) {
+    public UnreachableException(boolean sent, boolean possiblyOversized, String message, @Nullable Throwable cause) {
         super(Advice.RETRY_ELSEWHERE, message, cause);
         this.sent = sent;
-        this.hungUp = hungUp;
+        this.possiblyOversized = possiblyOversized;
     }
 
     /**
@@ -40,8 +40,8 @@ public final class UnreachableException extends DaybookException {
      * advertises no limit, and this was the largest request in flight. A bookie or network failure is an equally likely
      * cause.
      */
-    public boolean hungUp() {
-        return hungUp;
+    public boolean possiblyOversized() {
+        return possiblyOversized;
     }
 
     /** Returns false if the request was definitely not sent. */

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  * however small the limit. Confined to one loop.
  */
 final class UnsentFrames {
-    private static final long STILL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final long bytesMax;
     // Ordered by the time of the last progress, oldest first.
-    private final Map<Holder, Held> held = new LinkedHashMap<>();
+    private final Map<Holder, Backlog> backlogs = new LinkedHashMap<>();
     private long bytes;
 
     /** A connection with unsent frames. */
@@ -28,7 +28,7 @@ final class UnsentFrames {
         void evictUnsent(long heldBytes);
     }
 
-    private record Held(long bytes, long takenNanos) {}
+    private record Backlog(long bytes, long progressNanos) {}
 
     UnsentFrames(long bytesMax) {
         this.bytesMax = bytesMax;
@@ -38,17 +38,17 @@ final class UnsentFrames {
      * Records that the backlog of {@code holder} has grown to {@code backlogBytes}, which is above 0, and evicts
      * connections if the limit is exceeded.
      */
-    void grew(Holder holder, long now, long nowNanos) {
-        Held before = held.get(holder);
-        put(holder, before, new Held(now, before == null ? nowNanos : before.takenNanos));
-        while (bytes > bytesMax && held.size() > 1) {
-            Map.Entry<Holder, Held> first = held.entrySet().iterator().next();
-            if (bytes <= 2 * bytesMax && nowNanos - first.getValue().takenNanos < STILL_NANOS) {
+    void grew(Holder holder, long backlogBytes, long nowNanos) {
+        Backlog before = backlogs.get(holder);
+        put(holder, before, new Backlog(backlogBytes, before == null ? nowNanos : before.progressNanos));
+        while (bytes > bytesMax && backlogs.size() > 1) {
+            Map.Entry<Holder, Backlog> first = backlogs.entrySet().iterator().next();
+            if (bytes <= 2 * bytesMax && nowNanos - first.getValue().progressNanos < STALL_NANOS) {
                 return;
             }
             Holder evicted = first.getKey();
             long size = first.getValue().bytes;
-            ended(evicted);
+            remove(evicted);
             evicted.evictUnsent(size);
         }
     }
@@ -57,19 +57,19 @@ final class UnsentFrames {
      * Records that the peer of a registered {@code holder} has read some data, and that {@code backlogBytes}, which is
      * above 0, remain.
      */
-    void taken(Holder holder, long now, long nowNanos) {
-        put(holder, held.remove(holder), new Held(now, nowNanos));
+    void progressed(Holder holder, long backlogBytes, long nowNanos) {
+        put(holder, backlogs.remove(holder), new Backlog(backlogBytes, nowNanos));
     }
 
-    private void put(Holder holder, @Nullable Held before, Held after) {
+    private void put(Holder holder, @Nullable Backlog before, Backlog after) {
         // An existing holder keeps its position in the order.
-        held.put(holder, after);
+        backlogs.put(holder, after);
         bytes += after.bytes - (before == null ? 0 : before.bytes);
     }
 
     /** Records that {@code holder} has no backlog any more. */
-    void ended(Holder holder) {
-        Held before = held.remove(holder);
+    void remove(Holder holder) {
+        Backlog before = backlogs.remove(holder);
         if (before != null) {
             bytes -= before.bytes;
         }

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 final class UpgradeRequest extends ChannelInboundHandlerAdapter {
     private static final int LENGTH_SIZE = 4;
     // The response consists only of a header and a status.
-    private static final int ANSWER_BYTES_MAX = 256;
+    private static final int RESPONSE_BYTES_MAX = 256;
 
-    private final Consumer<Answer> listener;
-    private @Nullable ByteBuf begun;
-    private boolean told;
+    private final Consumer<Result> listener;
+    private @Nullable ByteBuf partial;
+    private boolean notified;
 
     /** The result of the request. */
-    enum Answer {
+    enum Result {
         /** The bookie expects a TLS handshake. */
         ACCEPTED,
         /** The bookie continues in plaintext. */
@@ -36,7 +36,7 @@ final class UpgradeRequest extends ChannelInboundHandlerAdapter {
         NONE
     }
 
-    UpgradeRequest(Consumer<Answer> listener) {
+    UpgradeRequest(Consumer<Result> listener) {
         this.listener = listener;
     }
 
@@ -45,7 +45,7 @@ final class UpgradeRequest extends ChannelInboundHandlerAdapter {
     @SuppressWarnings("FutureReturnValueIgnored")
     public void handlerAdded(ChannelHandlerContext context) {
         ByteBuf request = WireV3.encode(new Request.StartTls(new Tag(Tag.V3, 0, 0)), context.alloc());
-        begun = context.alloc().buffer(ANSWER_BYTES_MAX);
+        partial = context.alloc().buffer(RESPONSE_BYTES_MAX);
         context.write(context.alloc().buffer(LENGTH_SIZE).writeInt(request.readableBytes()));
         context.writeAndFlush(request);
     }
@@ -53,10 +53,10 @@ final class UpgradeRequest extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
-        ByteBuf received = begun;
+        ByteBuf received = partial;
         try {
-            if (received == null || received.readableBytes() + in.readableBytes() > ANSWER_BYTES_MAX) {
-                tell(context, Answer.NONE);
+            if (received == null || received.readableBytes() + in.readableBytes() > RESPONSE_BYTES_MAX) {
+                finish(context, Result.NONE);
                 return;
             }
             received.writeBytes(in);
@@ -66,45 +66,45 @@ final class UpgradeRequest extends ChannelInboundHandlerAdapter {
             int missing = LENGTH_SIZE + received.getInt(received.readerIndex()) - received.readableBytes();
             if (missing < 0) {
                 // Plaintext after the response could have been injected by an attacker.
-                tell(context, Answer.NONE);
+                finish(context, Result.NONE);
             } else if (missing == 0) {
-                tell(context, read(received.skipBytes(LENGTH_SIZE)));
+                finish(context, read(received.skipBytes(LENGTH_SIZE)));
             }
         } finally {
             in.release();
         }
     }
 
-    private static Answer read(ByteBuf frame) {
+    private static Result read(ByteBuf frame) {
         try {
             Response response = WireV3.decodeResponse(frame.retainedSlice());
             if (response.operation() == Operation.START_TLS) {
-                return response.status() == Status.OK ? Answer.ACCEPTED : Answer.REFUSED;
+                return response.status() == Status.OK ? Result.ACCEPTED : Result.REFUSED;
             }
             response.release();
-            return Answer.NONE;
-        } catch (MalformedFrameException noAnswer) {
-            return Answer.NONE;
+            return Result.NONE;
+        } catch (MalformedFrameException malformed) {
+            return Result.NONE;
         }
     }
 
-    private void tell(ChannelHandlerContext context, Answer answer) {
-        if (!told) {
-            told = true;
+    private void finish(ChannelHandlerContext context, Result result) {
+        if (!notified) {
+            notified = true;
             context.pipeline().remove(this);
-            listener.accept(answer);
+            listener.accept(result);
         }
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        if (begun != null) {
-            begun.release();
-            begun = null;
+        if (partial != null) {
+            partial.release();
+            partial = null;
         }
-        if (!told) {
-            told = true;
-            listener.accept(Answer.NONE);
+        if (!notified) {
+            notified = true;
+            listener.accept(Result.NONE);
         }
     }
 }

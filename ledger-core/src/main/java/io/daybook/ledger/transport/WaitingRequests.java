@@ -66,14 +66,14 @@ final class WaitingRequests {
     /** Removes and returns the first request. The queue must not be empty. */
     Waiting take() {
         Waiting first = queue.remove();
-        taken(first);
+        onRemoved(first);
         return first;
     }
 
     List<Waiting> takeAll() {
         List<Waiting> all = new ArrayList<>(queue);
         queue.clear();
-        all.forEach(this::taken);
+        all.forEach(this::onRemoved);
         return all;
     }
 
@@ -83,32 +83,32 @@ final class WaitingRequests {
      * @param connected whether the connection is open. If so, adds stay queued with a new deadline, because the
      *     timeouts of the adds ahead of them already detect an unresponsive bookie.
      */
-    List<Waiting> takeLate(boolean connected, long nowNanos) {
+    List<Waiting> takeExpired(boolean connected, long nowNanos) {
         List<Waiting> late = new ArrayList<>();
         queue.removeIf(waiting -> {
             if (waiting.pending.deadlineNanos - nowNanos > 0) {
                 return false;
             }
             if (connected && waiting.isAdd()) {
-                waiting.pending.startsAt(nowNanos);
+                waiting.pending.startTimeout(nowNanos);
                 return false;
             }
             return late.add(waiting);
         });
-        late.forEach(this::taken);
+        late.forEach(this::onRemoved);
         return late;
     }
 
     /** Returns the earliest deadline, or {@code fallback} if none is earlier. */
-    long earliestDeadline(long none) {
-        long earliest = none;
+    long earliestDeadline(long fallback) {
+        long earliest = fallback;
         for (Waiting waiting : queue) {
             earliest = waiting.pending.deadlineNanos - earliest < 0 ? waiting.pending.deadlineNanos : earliest;
         }
         return earliest;
     }
 
-    private void taken(Waiting waiting) {
+    private void onRemoved(Waiting waiting) {
         bytes -= waiting.isAdd() ? 0 : REQUEST_BYTES;
         if (keyed(waiting.request)) {
             keys.remove(waiting.pending.keyA, waiting.pending.keyB, waiting.pending.operation);

@@ -60,7 +60,7 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
                 (traced, failure) -> {
                     Status status = traced == null
                             ? Status.UNKNOWN_STATE
-                            : traced.answer().status();
+                            : traced.response().status();
                     if (traced != null && status == Status.OK) {
                         Runnable report = () -> acks.onAccepted(bookie, slot, tenure, entry, traced.connection());
                         event(() -> oversizedEntries.onAddResult(bookie, slot, tenure, entry, null, report));

@@ -111,7 +111,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                 clientLoop.config().windowEntries(),
                 clientLoop.config().windowSize().bytes());
         this.batcher = clientLoop.batcher();
-        this.batches = new AddBatcher.@Nullable BookieBatch[current.replication().ensemble()];
+        this.batches =
+                new AddBatcher.@Nullable BookieBatch[current.replication().ensemble()];
         this.trace = new DecisionTrace(ledger);
         this.metadata = current;
         this.protocol = new AppendProtocol<>(
@@ -594,14 +595,14 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     @Override
     public boolean hasReturned(BookieId bookie) {
         boolean free = clientLoop.candidates().writable().contains(bookie)
-                && !clientLoop.quarantine().holds(bookie);
+                && !clientLoop.quarantine().contains(bookie);
         return members.returned(bookie) || free;
     }
 
     @Override
     public void bookieFailed(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
-        clientLoop.quarantine().admit(bookie, why);
+        clientLoop.quarantine().add(bookie, why);
         missingCopies.start();
     }
 

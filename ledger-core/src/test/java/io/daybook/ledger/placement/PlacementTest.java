@@ -113,14 +113,14 @@ final class PlacementTest {
     void aQuarantinedBookieComesBackWhenItsTimeIsOver() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ofSeconds(30));
         BookieId bookie = new BookieId("b1");
-        quarantine.admit(bookie, "timed out");
-        assertThat(quarantine.holds(bookie)).isTrue();
+        quarantine.add(bookie, "timed out");
+        assertThat(quarantine.contains(bookie)).isTrue();
 
         world.runFor(Duration.ofSeconds(12));
         assertThat(quarantine.reasons()).containsEntry(bookie, "was quarantined 12 s ago (timed out)");
         world.runFor(Duration.ofSeconds(19));
 
-        assertThat(quarantine.holds(bookie)).isFalse();
+        assertThat(quarantine.contains(bookie)).isFalse();
         assertThat(quarantine.reasons()).isEmpty();
     }
 
@@ -130,18 +130,18 @@ final class PlacementTest {
         BookieId bookie = new BookieId("b1");
 
         for (int stay : new int[] {10, 20, 40, 40}) {
-            quarantine.admit(bookie, "timed out");
-            quarantine.admit(bookie, "timed out"); // the same incident, told by another ledger
+            quarantine.add(bookie, "timed out");
+            quarantine.add(bookie, "timed out"); // the same incident, told by another ledger
             world.runFor(Duration.ofSeconds(stay - 1));
-            assertThat(quarantine.holds(bookie)).as("%s s", stay - 1).isTrue();
+            assertThat(quarantine.contains(bookie)).as("%s s", stay - 1).isTrue();
             world.runFor(Duration.ofSeconds(2));
-            assertThat(quarantine.holds(bookie)).as("%s s", stay + 1).isFalse();
+            assertThat(quarantine.contains(bookie)).as("%s s", stay + 1).isFalse();
         }
         world.runFor(Duration.ofMinutes(2)); // good for long enough
-        quarantine.admit(bookie, "timed out");
+        quarantine.add(bookie, "timed out");
         world.runFor(Duration.ofSeconds(11));
 
-        assertThat(quarantine.holds(bookie)).isFalse();
+        assertThat(quarantine.contains(bookie)).isFalse();
     }
 
     @Test
@@ -149,7 +149,7 @@ final class PlacementTest {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ofSeconds(30));
 
         for (int i = 0; i < 2 * Quarantine.MEMBERS_MAX; i++) {
-            quarantine.admit(new BookieId("b" + i), "x".repeat(10_000));
+            quarantine.add(new BookieId("b" + i), "x".repeat(10_000));
         }
 
         assertThat(quarantine.reasons()).hasSize(Quarantine.MEMBERS_MAX);
@@ -161,9 +161,9 @@ final class PlacementTest {
     void noQuarantineIsNone() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ZERO);
 
-        quarantine.admit(new BookieId("b1"), "timed out");
+        quarantine.add(new BookieId("b1"), "timed out");
 
-        assertThat(quarantine.holds(new BookieId("b1"))).isFalse();
+        assertThat(quarantine.contains(new BookieId("b1"))).isFalse();
         assertThat(quarantine.reasons()).isEmpty();
     }
 }

@@ -100,8 +100,8 @@ public final class WireTargets {
     private static void v2Response(byte[] input) {
         ByteBuf frame = Messages.frame(input);
         try {
-            if (WireV2.isAddAnswer(frame)) {
-                WireV2.answerStatus(frame);
+            if (WireV2.isAddResponse(frame)) {
+                WireV2.addResponseStatus(frame);
             }
             WireV2.decodeResponse(frame).release();
         } finally {
@@ -121,7 +121,7 @@ public final class WireTargets {
                     }
                 }
                 if (response instanceof Response.GroupAdd group) {
-                    check(group.outcomes().told() <= group.outcomes().count(), "more outcomes than entries");
+                    check(group.outcomes().reported() <= group.outcomes().count(), "more outcomes than entries");
                 }
             } finally {
                 response.release();

@@ -38,7 +38,7 @@ final class ReplicaSelectorTest {
     @Test
     void whoFailedLatelyIsAskedLast() {
         BookieId best = next(search(0, false));
-        slow.admit(best, "failed");
+        slow.add(best, "failed");
 
         ReplicaSelector.Search search = search(0, false);
 
@@ -121,7 +121,7 @@ final class ReplicaSelectorTest {
 
             assertThat(search.hedge(200 * MILLI)).isTrue();
 
-            assertThat(slow.holds(first)).isTrue();
+            assertThat(slow.contains(first)).isTrue();
         }
     }
 

@@ -113,8 +113,8 @@ final class ConnectionPoolTest extends PoolFixture {
         bodies.add(body);
         var add = new Request.Add(Tag.V2, 3, entryId, KEY, body, false, true);
         onLoop(() -> pool.callTraced(BOOKIE, add, Response.Add.class, TIMEOUT).thenAccept(traced -> {
-            assertThat(traced.answer().status()).isEqualTo(Status.OK);
-            assertThat(traced.answer().entryId()).isEqualTo(entryId);
+            assertThat(traced.response().status()).isEqualTo(Status.OK);
+            assertThat(traced.response().entryId()).isEqualTo(entryId);
             numbers.add(traced.connection());
         }));
     }
@@ -422,7 +422,7 @@ final class ConnectionPoolTest extends PoolFixture {
 
         until(3);
         assertThat(told.ends)
-                .filteredOn(end -> end.failure().hungUp())
+                .filteredOn(end -> end.failure().possiblyOversized())
                 .extracting(AddEnds.End::entryId)
                 .isEqualTo(frameBytesMax == Long.MAX_VALUE ? List.of(1L) : List.of());
         assertThat(told.ends.get(0).entryId()).isEqualTo(1);

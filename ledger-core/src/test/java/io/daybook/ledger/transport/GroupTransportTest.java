@@ -48,7 +48,7 @@ final class GroupTransportTest {
                 }
 
                 @Override
-                public boolean takesGroups(BookieId id) {
+                public boolean supportsGroupAdd(BookieId id) {
                     return true;
                 }
             },

@@ -16,7 +16,7 @@ final class PendingTableTest {
 
     private static PendingAdd add(long ledgerId, long entryId, long deadline) {
         var add = new PendingAdd(ledgerId, entryId, 1, deadline, 0, (bookie, from, to, status, failure) -> {});
-        add.startsAt(0);
+        add.startTimeout(0);
         add.keyA = ledgerId;
         add.keyB = entryId;
         return add;

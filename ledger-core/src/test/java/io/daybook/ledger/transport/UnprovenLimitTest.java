@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class UnprovenLimitTest {
     private long now;
-    private final UnprovenLimit limit = new UnprovenLimit(new Clock() {
+    private final UnauthenticatedLimit limit = new UnauthenticatedLimit(new Clock() {
         @Override
         public long nanos() {
             return now;

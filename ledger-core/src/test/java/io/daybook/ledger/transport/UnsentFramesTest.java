@@ -26,13 +26,13 @@ final class UnsentFramesTest {
         Peer taking = new Peer();
         unsent.grew(taking, 60, 0);
         unsent.grew(still, 40, 0);
-        unsent.taken(taking, 50, SECOND);
+        unsent.progressed(taking, 50, SECOND);
 
         unsent.grew(taking, 80, SECOND + 1);
 
         assertThat(evicted).containsExactly(still);
         assertThat(unsent.bytes()).isEqualTo(80);
-        unsent.ended(taking);
+        unsent.remove(taking);
         assertThat(unsent.bytes()).isZero();
     }
 

@@ -193,7 +193,9 @@ final class WriterPartsTest {
         });
         world.runFor(Duration.ofMillis(2));
 
-        assertThat(announced).hasSize(LacAnnouncer.RateLimiter.IMMEDIATE_PER_PERIOD + 10).contains("w90:7", "w98:7", "w99:8");
+        assertThat(announced)
+                .hasSize(LacAnnouncer.RateLimiter.IMMEDIATE_PER_PERIOD + 10)
+                .contains("w90:7", "w98:7", "w99:8");
         loop.enter(() -> writers.get(50).update(8, true)); // the crowd is gone
         assertThat(announced).endsWith("w50:8");
     }

@@ -9,36 +9,37 @@ import io.daybook.base.exec.Loop;
  *
  * <p>Thread safety: confined to the connection's loop.
  */
-final class Silence {
+final class ReceiveIdleTimer {
     private final Loop loop;
-    private final Runnable passed = this::passed;
+    private final Runnable onPassEnd = this::onPassEnd;
     private long sinceNanos;
     // Whether a frame was received in the current pass.
     private boolean received;
 
-    Silence(Loop loop) {
+    ReceiveIdleTimer(Loop loop) {
         this.loop = loop;
     }
 
     /** Restarts the timer, because the connection was opened or the only request in flight is being sent. */
-    void begins() {
+    void restart() {
         sinceNanos = loop.clock().nanos();
     }
 
     /** Records that a frame was received. */
-    void heard() {
-        if (!received) { received = true;
-            loop.afterPass(passed);
+    void onFrame() {
+        if (!received) {
+            received = true;
+            loop.afterPass(onPassEnd);
         }
     }
 
-    private void passed() {
+    private void onPassEnd() {
         received = false;
-        begins();
+        restart();
     }
 
     /** Returns whether nothing has been received for at least {@code nanos} at time {@code nowNanos}. */
-    boolean lasted(long nanos, long nowNanos) {
+    boolean idleFor(long nanos, long nowNanos) {
         return !received && nowNanos - sinceNanos >= nanos;
     }
 }

@@ -9,19 +9,19 @@ import io.daybook.base.exec.Loop;
  *
  * <p>Thread safety: confined to the connection's loop.
  */
-final class AddOrder {
-    private final Silence silence;
+final class AddProgress {
+    private final ReceiveIdleTimer idleTimer;
     // The latest deadline among the adds that have received a response.
     private long newestNanos;
 
-    AddOrder(Loop loop) {
-        this.silence = new Silence(loop);
+    AddProgress(Loop loop) {
+        this.idleTimer = new ReceiveIdleTimer(loop);
         this.newestNanos = loop.clock().nanos();
     }
 
     /** Records a response to {@code add}. */
-    void answered(Pending add) {
-        silence.heard();
+    void onResponse(Pending add) {
+        idleTimer.onFrame();
         if (add.deadlineNanos - newestNanos > 0) {
             newestNanos = add.deadlineNanos;
         }
@@ -32,9 +32,9 @@ final class AddOrder {
      * responded to other adds within the timeout, and that none of those was sent more than half a timeout after it.
      * The tolerance is needed because the journals of one bookie run at different speeds.
      */
-    boolean stillToCome(Pending late, long nowNanos) {
-        return late.addBytes() > 0
-                && !silence.lasted(late.timeoutNanos, nowNanos)
-                && newestNanos - late.deadlineNanos < late.timeoutNanos / 2;
+    boolean mayStillComplete(Pending overdue, long nowNanos) {
+        return overdue.addBytes() > 0
+                && !idleTimer.idleFor(overdue.timeoutNanos, nowNanos)
+                && newestNanos - overdue.deadlineNanos < overdue.timeoutNanos / 2;
     }
 }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  *
  * <p>Thread safety: safe from any thread.
  */
-public final class UnprovenLimit {
+public final class UnauthenticatedLimit {
     private static final int MAX = 1_000;
     private static final int PER_SOURCE_MAX = 64;
     // New connections per second from one source.
@@ -26,18 +26,18 @@ public final class UnprovenLimit {
     // Unauthenticated connections per source. This and the following fields are guarded by this object's lock.
     private final Map<String, Integer> open = new TreeMap<>();
     // Connections per source that were started in the current second.
-    private final Map<String, Integer> begun = new TreeMap<>();
-    private long secondBegan;
-    private int all;
+    private final Map<String, Integer> startedThisSecond = new TreeMap<>();
+    private long secondStartNanos;
+    private int total;
 
-    public UnprovenLimit() {
+    public UnauthenticatedLimit() {
         this(SystemClock.INSTANCE);
     }
 
     /** Creates a limit that measures its rate with {@code clock}. */
-    public UnprovenLimit(Clock clock) {
+    public UnauthenticatedLimit(Clock clock) {
         this.clock = clock;
-        this.secondBegan = clock.nanos();
+        this.secondStartNanos = clock.nanos();
     }
 
     /**
@@ -46,24 +46,26 @@ public final class UnprovenLimit {
      */
     public synchronized boolean enter(String address) {
         String source = source(address);
-        int its = open.getOrDefault(source, 0);
+        int count = open.getOrDefault(source, 0);
         long now = clock.nanos();
-        if (now - secondBegan >= SECOND_NANOS) {
-            secondBegan = now;
-            begun.clear();
+        if (now - secondStartNanos >= SECOND_NANOS) {
+            secondStartNanos = now;
+            startedThisSecond.clear();
         }
-        if (all >= MAX || its >= PER_SOURCE_MAX || begun.merge(source, 1, Integer::sum) > PER_SECOND_MAX) {
+        if (total >= MAX
+                || count >= PER_SOURCE_MAX
+                || startedThisSecond.merge(source, 1, Integer::sum) > PER_SECOND_MAX) {
             return false;
         }
-        open.put(source, its + 1);
-        all++;
+        open.put(source, count + 1);
+        total++;
         return true;
     }
 
     /** Stops counting a connection, because its peer has authenticated or disconnected. */
     public synchronized void leave(String address) {
-        all--;
-        open.computeIfPresent(source(address), (source, its) -> its == 1 ? null : its - 1);
+        total--;
+        open.computeIfPresent(source(address), (source, count) -> count == 1 ? null : count - 1);
     }
 
     private static String source(String address) {

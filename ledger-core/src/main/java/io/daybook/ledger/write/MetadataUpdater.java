@@ -1,0 +1,90 @@
+package io.daybook.ledger.write;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.metadata.CasOutcome;
+import io.daybook.ledger.session.ClientLoop;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs the metadata writes that an {@link AppendProtocol} requests, and reports their results to it. While the
+ * metadata store is unreachable, it delays retries of an ensemble change, because no entry can be confirmed while a
+ * change is being written (R43).
+ *
+ * <p>Thread safety: confined to the writer's loop.
+ */
+final class MetadataUpdater {
+    private final LedgerId ledger;
+    private final AppendProtocol<?> protocol;
+    private final ClientLoop clientLoop;
+    private final Loop loop;
+    private final Consumer<Runnable> event;
+
+    // Whether the last request found the metadata store unreachable.
+    private boolean storeUnavailable;
+
+    /**
+     * Creates the updater.
+     *
+     * @param event runs a step as an event of the writer
+     */
+    MetadataUpdater(LedgerId ledger, AppendProtocol<?> protocol, ClientLoop clientLoop, Consumer<Runnable> event) {
+        this.ledger = ledger;
+        this.protocol = protocol;
+        this.clientLoop = clientLoop;
+        this.loop = clientLoop.loop();
+        this.event = event;
+    }
+
+    void compareAndSet(LedgerMetadata next, int version) {
+        long startNanos = loop.clock().nanos();
+        Futures.whenDone(clientLoop.metadata().compareAndSet(ledger, next, version, loop), loop, (outcome, failure) -> {
+            storeUnavailable = isUnavailable(failure);
+            event.accept(() -> {
+                if (outcome instanceof CasOutcome.Applied applied) {
+                    if (!next.closed()) {
+                        clientLoop.metrics().ensembleChanges.record(loop.clock().nanos() - startNanos);
+                    }
+                    protocol.onCommitted(applied.written().version());
+                } else if (outcome instanceof CasOutcome.Conflict conflict) {
+                    protocol.onConflict(
+                            conflict.current().value(), conflict.current().version());
+                } else if (outcome instanceof CasOutcome.Gone) {
+                    protocol.onDeleted();
+                } else {
+                    String why = failure == null ? "no response" : String.valueOf(failure.getMessage());
+                    if (storeUnavailable) {
+                        protocol.onMetadataUnavailable(why, failure);
+                    } else {
+                        protocol.onMetadataRefused(why, failure);
+                    }
+                }
+            });
+        });
+    }
+
+    /** Retries the ensemble change after a backoff. If the store was unreachable, first polls it until it responds. */
+    void retryChange(long backoffNanos) {
+        loop.schedule(backoffNanos, () -> {
+            event.accept(protocol::onBookiesReturned);
+            if (storeUnavailable && protocol.mode() != AppendProtocol.Mode.DEAD) {
+                Futures.whenDone(clientLoop.metadata().readLinearizable(ledger, loop), loop, (found, failure) -> {
+                    storeUnavailable = isUnavailable(failure);
+                    retryChange(storeUnavailable ? backoffNanos : 0);
+                });
+            } else {
+                event.accept(protocol::onChangeRetry);
+            }
+        });
+    }
+
+    /** Returns whether the request failed because the store is unreachable, which means that nothing was written. */
+    private static boolean isUnavailable(@Nullable Throwable failure) {
+        return failure != null && failure.getCause() instanceof MetaException cause && cause.kind() == Kind.UNAVAILABLE;
+    }
+}
