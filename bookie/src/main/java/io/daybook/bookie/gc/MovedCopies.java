@@ -1,8 +1,8 @@
 package io.daybook.bookie.gc;
 
 import io.daybook.base.audit.Deletions;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.BookieId;
@@ -42,6 +42,7 @@ public final class MovedCopies {
     private final BookieId self;
     private final Duration confirmation;
     private final Loop loop;
+    private final PeriodicTask steps;
     private final LinkedHashMap<Long, Long> leaving =
             new LinkedHashMap<>(); // ledgers, since when (ns); the first for longest
 
@@ -51,8 +52,7 @@ public final class MovedCopies {
     private BooleanSupplier permitted = () -> true;
     private boolean hurried;
     private boolean suspended;
-    private boolean closed;
-    private Loop.@Nullable Timer timer;
+    
 
     /** @param confirmation how long a copy has to be one too many */
     public MovedCopies(
@@ -72,6 +72,7 @@ public final class MovedCopies {
         this.self = self;
         this.confirmation = confirmation;
         this.loop = loop;
+        this.steps = new PeriodicTask(loop, "the removal of moved copies", this::nextDelay, this::step);
     }
 
     /** Drops copies only while {@code watch} permits it. */
@@ -81,14 +82,11 @@ public final class MovedCopies {
 
     public void start() {
         roundNanos = loop.clock().nanos();
-        later();
+        steps.start(nextDelay());
     }
 
     public void close() {
-        closed = true;
-        if (timer != null) {
-            timer.cancel();
-        }
+        steps.close();
     }
 
     /** Says whether room is short. */
@@ -101,14 +99,8 @@ public final class MovedCopies {
         suspended = on;
     }
 
-    private void later() {
-        if (!closed) {
-            timer = loop.schedule(Math.max(pauseNanos(), idleNanos()), this::step);
-        }
-    }
-
-    private long pauseNanos() {
-        return (hurried ? PAUSE_HURRIED : PAUSE).toNanos();
+    private Duration nextDelay() {
+        return Duration.ofNanos(Math.max((hurried ? PAUSE_HURRIED : PAUSE).toNanos(), idleNanos()));
     }
 
     /** How long there is nothing to do. */
@@ -125,14 +117,13 @@ public final class MovedCopies {
         return leaving.isEmpty() ? null : leaving.entrySet().iterator().next();
     }
 
-    private void step() {
+    private Promise<Void> step() {
         if (suspended || !permitted.getAsBoolean()) {
-            later();
-            return;
+            return loop.completed(null);
         }
         long now = loop.clock().nanos();
         Map.Entry<Long, Long> first = first();
-        Promise<?> done;
+        Promise<Void> done;
         if (first != null && now - first.getValue() >= confirmation.toNanos()) {
             leaving.remove(first.getKey());
             done = drop(first.getKey());
@@ -141,16 +132,14 @@ public final class MovedCopies {
         } else {
             done = turn(now);
         }
-        Futures.whenDone(done, loop, (any, failure) -> {
-            if (failure != null) {
-                LOG.debug("a copy that may be one too many stays for now: {}", failure.getMessage());
-            }
-            later();
+        return done.exceptionally(failure -> {
+            LOG.debug("cannot check for a moved copy, will retry in the next round: {}", failure.getMessage());
+            return null;
         });
     }
 
     /** Goes on to the next ledgers, or to the first ones again. */
-    private Promise<?> turn(long now) {
+    private Promise<Void> turn(long now) {
         boolean over = page.length < PAGE;
         if (over && now < roundNanos) {
             return loop.completed(null);
@@ -164,7 +153,7 @@ public final class MovedCopies {
         });
     }
 
-    private Promise<?> look(long id) {
+    private Promise<Void> look(long id) {
         if (leaving.containsKey(id)) { // to mark it again would hide that entries were restored since
             return loop.completed(null);
         }
@@ -183,14 +172,18 @@ public final class MovedCopies {
                         .noneMatch(fragment -> fragment.bookies().contains(self));
     }
 
-    private Promise<?> drop(long id) {
+    private Promise<Void> drop(long id) {
         LedgerId ledger = new LedgerId(id);
-        return locks.take(ledger, loop)
-                .thenCompose(lock -> lock == null
-                        ? loop.<Void>completed(null) // it is being repaired
-                        : dropLocked(ledger)
-                                .handle((done, failure) -> failure)
-                                .thenCompose(failure -> locks.release(lock, loop)));
+        return locks.take(ledger, loop).thenCompose(lock -> {
+            if (lock == null) {
+                // A repair holds the lock, and may be copying entries to this bookie.
+                return loop.<Void>completed(null);
+            }
+            Promise<Void> dropped = dropLocked(ledger);
+            return dropped.exceptionally(failure -> null)
+                    .thenCompose(finished -> locks.release(lock, loop))
+                    .thenCompose(released -> dropped);
+        });
     }
 
     private Promise<Void> dropLocked(LedgerId ledger) {
@@ -202,17 +195,14 @@ public final class MovedCopies {
     }
 
     private Promise<Void> forget(LedgerId ledger) {
-        Promise<Void> told = loop.promise();
-        ledgers.dropLeaving(
-                ledger.value(),
-                status -> loop.execute(() -> {
-                    if (status == Status.OK) {
-                        Deletions.LOG.info(
-                                "deleted the entries of a ledger because its copies are on other bookies now: ledger={}",
-                                ledger);
-                    }
-                    told.complete(null); // if it could not be: the next round
-                }));
-        return told;
+        Promise<Status> dropped = loop.promise();
+        ledgers.dropLeaving(ledger.value(), dropped::complete);
+        return dropped.thenAccept(status -> {
+            if (status == Status.OK) {
+                Deletions.LOG.info(
+                        "deleted the entries of a ledger because its copies are on other bookies now: ledger={}",
+                        ledger);
+            }
+        });
     }
 }
