@@ -1,5 +1,6 @@
 package io.daybook.bookie.membership;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
@@ -15,7 +16,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -105,15 +105,7 @@ final class DirectoryFiles {
 
     /** What is in each of {@code all}, in their order. */
     static Promise<List<Found>> look(List<DirectoryFiles> all, Loop loop) {
-        List<Found> found = new ArrayList<>();
-        Promise<List<Found>> looked = loop.completed(found);
-        for (DirectoryFiles files : all) {
-            looked = looked.thenCompose(before -> files.look()).thenApply(seen -> {
-                found.add(seen);
-                return found;
-            });
-        }
-        return looked;
+        return Async.map(loop, all, 1, DirectoryFiles::look);
     }
 
     /** Looks without changing anything; a directory that does not exist is empty. */

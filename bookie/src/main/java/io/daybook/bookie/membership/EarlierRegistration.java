@@ -1,5 +1,6 @@
 package io.daybook.bookie.membership;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
@@ -10,8 +11,8 @@ import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.WriteOutcome;
+import java.time.Duration;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EarlierRegistration {
     private static final String ASKED = "daybook.asked"; // property: boot number of who wants to know
-    private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(1200);
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(1200);
 
     private final BookieId bookie;
     private final String boot;
@@ -70,9 +71,7 @@ final class EarlierRegistration {
             if (!(outcome instanceof WriteOutcome.Applied asked)) {
                 return loop.completed(outcome instanceof WriteOutcome.Gone);
             }
-            Promise<Boolean> waited = loop.promise();
-            loop.schedule(ANSWER_NANOS, () -> waited.complete(true));
-            return waited.thenCompose(silent -> delete(path, asked.version()));
+            return Async.delay(loop, PROBE_TIMEOUT).thenCompose(waited -> delete(path, asked.version()));
         });
     }
 

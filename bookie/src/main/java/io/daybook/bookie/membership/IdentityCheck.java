@@ -1,6 +1,6 @@
 package io.daybook.bookie.membership;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,16 +78,14 @@ final class IdentityCheck {
     }
 
     Promise<Identity> run() {
-        Promise<Boolean> begun = loop.promise(); // completed last, so that all steps run on the loop
-        Promise<Identity> result = begun.thenCompose(yes -> look())
+        return Async.on(loop, this::look)
                 .thenCompose(looked -> new IdentityRestore(bookie, layout, places).run())
                 .thenCompose(restored -> nodes.read())
                 .thenCompose(known -> {
                     stored = known;
                     return readOrders(known).thenCompose(read -> judge(known));
                 });
-        begun.complete(true);
-        return result;
+        
     }
 
     /** An operator may have said that the bookie shall come back without what it has lost since it was last in use. */
@@ -98,10 +95,7 @@ final class IdentityCheck {
         }
         String revision = known.identity().value().revision();
         return orders.read(bookie, loop)
-                .exceptionally(failure -> {
-                    if (!(Futures.cause(failure) instanceof MalformedMetadataException)) {
-                        throw new CompletionException(Futures.cause(failure));
-                    }
+                .recover(MalformedMetadataException.class, failure -> {
                     LOG.warn("orders to bookie {} are disregarded: {}", bookie, failure.getMessage());
                     return OperatorCommands.NONE;
                 })
@@ -180,7 +174,7 @@ final class IdentityCheck {
     /** Writes the directories of a bookie that stands in the metadata store. */
     private Promise<Identity> format(Known entered) {
         BookieIdentity identity = Objects.requireNonNull(entered.identity()).value();
-        return writeFrom(0, identity)
+        return Async.forEach(loop, directories, 1, files -> files.write(cookie.encode(), identity.of(files.name()).encode()))
                 .thenCompose(written -> look())
                 .thenCompose(looked -> {
                     for (Found seen : found) {
@@ -201,14 +195,7 @@ final class IdentityCheck {
         }
     }
 
-    private Promise<Void> writeFrom(int index, BookieIdentity identity) {
-        if (index == directories.size()) {
-            return loop.completed(null);
-        }
-        DirectoryFiles files = directories.get(index);
-        return files.write(cookie.encode(), identity.of(files.name()).encode())
-                .thenCompose(written -> writeFrom(index + 1, identity));
-    }
+    
 
     /** With new ids, but for the directory in which the name was reserved: by that a start after a crash knows that the name is its own. */
     private BookieIdentity fresh() {

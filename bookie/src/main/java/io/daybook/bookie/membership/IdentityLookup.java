@@ -1,7 +1,6 @@
 package io.daybook.bookie.membership;
 
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
@@ -20,7 +19,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,16 +72,8 @@ final class IdentityLookup {
                 .thenCompose(found ->
                         find(found).thenCompose(known -> known == null ? reserve(found) : loop.completed(known)))
                 .thenCompose(name -> new IdentityCheck(name, false, layout, lossAccepted, places).run())
-                .exceptionallyCompose(failure -> {
-                    if (!(Futures.cause(failure) instanceof NameTaken)) {
-                        return CompletableFuture.failedStage(failure);
-                    }
-                    return attempts > 1
-                            ? attempt(attempts - 1)
-                            : CompletableFuture.failedStage(new Refused(
-                                    "other new bookies took a name before this one %d times; start it again, or set bookie.id"
-                                            .formatted(ATTEMPTS_MAX)));
-                });
+                .recoverWith(NameTaken.class, taken -> attempts > 1 ? attempt(attempts - 1) : loop.failed(new Refused(
+                        "cannot choose a bookie id: other new bookies took the chosen id %d times; start the bookie again, or set bookie.id".formatted(ATTEMPTS_MAX))));
     }
 
     // ---- who they are

@@ -1,6 +1,5 @@
 package io.daybook.bookie.membership;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -19,7 +18,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** The two nodes that a bookie has in the metadata store, its cookie and its identity; they change together. Belongs to its loop. */
@@ -102,15 +100,7 @@ final class IdentityNodes {
     /** Completes with false if one of the nodes is not as the operations want it. */
     private Promise<Boolean> write(List<Op> nodes, byte[] identity) {
         return writes.multi(nodes, path, node -> node != null && Arrays.equals(node.data(), identity), loop)
-                .handle((written, failure) -> {
-                    if (failure == null) {
-                        return true;
-                    }
-                    Throwable cause = Futures.cause(failure);
-                    if (cause instanceof MetaException refused && OTHERS.contains(refused.kind())) {
-                        return false;
-                    }
-                    throw cause instanceof RuntimeException known ? known : new CompletionException(cause);
-                });
+                .thenApply(written -> true)
+                .recoverWith(MetaException.class, failure -> OTHERS.contains(failure.kind()) ? loop.completed(false) : loop.failed(failure));
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.bookie.membership;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
@@ -45,10 +46,10 @@ final class IdentityRaise {
 
     /** Only the directories get the next incarnation: from then on every start finds that there was a loss, until {@link #raise} has ended. */
     Promise<Void> begin() {
-        return look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
+        return readAll().thenCompose(known -> {
             BookieIdentity next = next(known, 1);
             tellLoss(Objects.requireNonNull(known.identity()).value());
-            return write(0, next, false);
+            return write(next, false);
         });
     }
 
@@ -73,40 +74,39 @@ final class IdentityRaise {
      * @param renewal the next generation of the same one instead; changes nothing unless all directories are still those that the bookie was using
      */
     Promise<Identity> raise(boolean renewal) {
-        return look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
+        return readAll().thenCompose(known -> {
             BookieIdentity next = next(known, renewal ? 0 : 1);
             if (renewal) {
                 checkInUse(Objects.requireNonNull(known.identity()).value());
             }
-            return write(0, next, renewal)
-                    .thenCompose(written -> nodes.replace(known, cookie, next))
-                    .thenApply(replaced -> new Identity(bookie, next.incarnation(), false, layout));
+            return commit(known, next, renewal);
         });
     }
 
     /** Gives further directories their files, and tells the metadata store of them. Nothing was lost: the incarnation stays. */
     Promise<Identity> adopt() {
-        return look(0).thenCompose(looked -> nodes.read()).thenCompose(known -> {
-            BookieIdentity next = next(known, 0);
-            return write(0, next, false)
-                    .thenCompose(written -> nodes.replace(known, cookie, next))
-                    .thenApply(replaced -> new Identity(bookie, next.incarnation(), false, layout));
-        });
+        return readAll().thenCompose(known -> commit(known, next(known, 0), false));
     }
 
-    private Promise<Void> look(int index) {
-        if (index == directories.size()) {
-            return loop.completed(null);
-        }
-        DirectoryFiles files = directories.get(index);
-        return files.look().thenCompose(seen -> {
-            BookieIdentity own = read(seen.identity());
-            if (own != null) {
-                found.put(files.name(), own);
+    private Promise<Identity> commit(Known known, BookieIdentity next, boolean renewal) {
+        return write(next, renewal)
+                .thenCompose(written -> nodes.replace(known, cookie, next))
+                .thenApply(replaced -> new Identity(bookie, next.incarnation(), false, layout));
+    }
+
+    /** Reads the identity of each directory, and then the bookie's nodes in the metadata store. */
+    private Promise<Known> readAll() {
+        return DirectoryFiles.look(directories, loop).thenCompose(contents -> {
+            for (DirectoryFiles.Found content : contents) {
+                String name = DirectoryFiles.name(content.directory());
+                BookieIdentity own = read(content.identity());
+                if (own != null) {
+                    found.put(name, own);
+                    generation = Math.max(generation, own.generation());
+                }
+                ids.put(name, own == null ? ClusterLayout.randomId(entropy) : own.directoryId());
             }
-            ids.put(files.name(), own == null ? ClusterLayout.randomId(entropy) : own.directoryId());
-            generation = Math.max(generation, own == null ? 0 : own.generation());
-            return look(index + 1);
+            return nodes.read();
         });
     }
 
@@ -145,14 +145,10 @@ final class IdentityRaise {
                 true);
     }
 
-    private Promise<Void> write(int index, BookieIdentity next, boolean renewal) {
-        if (index == directories.size()) {
-            return loop.completed(null);
-        }
-        DirectoryFiles files = directories.get(index);
-        byte[] identity = next.of(files.name()).encode();
-        Promise<Void> written =
-                renewal ? files.rewrite(cookie.encode(), identity) : files.write(cookie.encode(), identity);
-        return written.thenCompose(done -> write(index + 1, next, renewal));
+    private Promise<Void> write(BookieIdentity next, boolean renewal) {
+        return Async.forEach(loop, directories, 1, files -> {
+            byte[] identity = next.of(files.name()).encode();
+            return renewal ? files.rewrite(cookie.encode(), identity) : files.write(cookie.encode(), identity);
+        });
     }
 }
