@@ -52,7 +52,6 @@ public final class MovedCopies {
     private BooleanSupplier permitted = () -> true;
     private boolean hurried;
     private boolean suspended;
-    
 
     /** @param confirmation how long a copy has to be one too many */
     public MovedCopies(

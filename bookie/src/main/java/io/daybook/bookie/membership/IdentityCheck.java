@@ -85,7 +85,6 @@ final class IdentityCheck {
                     stored = known;
                     return readOrders(known).thenCompose(read -> judge(known));
                 });
-        
     }
 
     /** An operator may have said that the bookie shall come back without what it has lost since it was last in use. */
@@ -174,7 +173,12 @@ final class IdentityCheck {
     /** Writes the directories of a bookie that stands in the metadata store. */
     private Promise<Identity> format(Known entered) {
         BookieIdentity identity = Objects.requireNonNull(entered.identity()).value();
-        return Async.forEach(loop, directories, 1, files -> files.write(cookie.encode(), identity.of(files.name()).encode()))
+        return Async.forEach(
+                        loop,
+                        directories,
+                        1,
+                        files -> files.write(
+                                cookie.encode(), identity.of(files.name()).encode()))
                 .thenCompose(written -> look())
                 .thenCompose(looked -> {
                     for (Found seen : found) {
@@ -194,8 +198,6 @@ final class IdentityCheck {
                             .formatted(seen.directory(), bookie));
         }
     }
-
-    
 
     /** With new ids, but for the directory in which the name was reserved: by that a start after a crash knows that the name is its own. */
     private BookieIdentity fresh() {

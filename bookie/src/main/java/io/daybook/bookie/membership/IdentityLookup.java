@@ -72,8 +72,13 @@ final class IdentityLookup {
                 .thenCompose(found ->
                         find(found).thenCompose(known -> known == null ? reserve(found) : loop.completed(known)))
                 .thenCompose(name -> new IdentityCheck(name, false, layout, lossAccepted, places).run())
-                .recoverWith(NameTaken.class, taken -> attempts > 1 ? attempt(attempts - 1) : loop.failed(new Refused(
-                        "cannot choose a bookie id: other new bookies took the chosen id %d times; start the bookie again, or set bookie.id".formatted(ATTEMPTS_MAX))));
+                .recoverWith(
+                        NameTaken.class,
+                        taken -> attempts > 1
+                                ? attempt(attempts - 1)
+                                : loop.failed(new Refused(
+                                        "cannot choose a bookie id: other new bookies took the chosen id %d times; start the bookie again, or set bookie.id"
+                                                .formatted(ATTEMPTS_MAX))));
     }
 
     // ---- who they are

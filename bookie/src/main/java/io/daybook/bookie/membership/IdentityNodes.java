@@ -101,6 +101,8 @@ final class IdentityNodes {
     private Promise<Boolean> write(List<Op> nodes, byte[] identity) {
         return writes.multi(nodes, path, node -> node != null && Arrays.equals(node.data(), identity), loop)
                 .thenApply(written -> true)
-                .recoverWith(MetaException.class, failure -> OTHERS.contains(failure.kind()) ? loop.completed(false) : loop.failed(failure));
+                .recoverWith(
+                        MetaException.class,
+                        failure -> OTHERS.contains(failure.kind()) ? loop.completed(false) : loop.failed(failure));
     }
 }

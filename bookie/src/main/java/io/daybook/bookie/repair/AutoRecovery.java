@@ -1,7 +1,8 @@
 package io.daybook.bookie.repair;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaStore;
@@ -12,7 +13,7 @@ import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.repair.AuditorElection;
 import io.daybook.ledger.metadata.repair.RepairMarks;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AutoRecovery implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AutoRecovery.class);
-    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(5);
 
     private final RepairConfig config;
     private final BookieId bookie;
@@ -36,12 +37,14 @@ public final class AutoRecovery implements AutoCloseable {
     private final Entropy entropy;
     private final RepairMetrics metrics;
 
+    /** Retries {@link #open} until it succeeds, and is then closed. */
+    private final PeriodicTask startup;
+
     private @Nullable RepairAccess access; // from here on loop only
     private @Nullable AuditorElection election;
     private @Nullable Auditor auditor;
     private @Nullable DownBookiesGauge downBookies;
     private volatile @Nullable Replicator replicator;
-    private boolean closed;
 
     private AutoRecovery(
             RepairConfig config,
@@ -59,6 +62,7 @@ public final class AutoRecovery implements AutoCloseable {
         this.transport = transport;
         this.loop = loop;
         this.entropy = entropy;
+        this.startup = new PeriodicTask(loop, "the start of auto-recovery", RETRY_BACKOFF, this::open);
         // A bookie that does not repair exports none of these metrics, because zeros would claim that all is well.
         this.metrics = new RepairMetrics(config.enabled() ? metrics : new Metrics());
     }
@@ -81,7 +85,7 @@ public final class AutoRecovery implements AutoCloseable {
             Metrics metrics) {
         AutoRecovery recovery = new AutoRecovery(config, bookie, cluster, store, transport, loop, entropy, metrics);
         if (config.enabled()) {
-            loop.execute(recovery::open);
+            recovery.startup.trigger();
         }
         return recovery;
     }
@@ -96,7 +100,7 @@ public final class AutoRecovery implements AutoCloseable {
     @Override
     public void close() {
         loop.run(() -> {
-            closed = true;
+            startup.close();
             Replicator working = replicator;
             if (working != null) {
                 working.close();
@@ -108,10 +112,10 @@ public final class AutoRecovery implements AutoCloseable {
                 downBookies.close();
             }
             if (election != null) {
-                Futures.whenDone(
-                        election.close(),
-                        loop,
-                        (gone, failure) -> LOG.debug("bookie {} is no candidate any more: {}", bookie, failure));
+                election.close()
+                        .onComplete(
+                                done -> {},
+                                failure -> LOG.debug("bookie {} cannot leave the auditor election", bookie, failure));
             }
             if (access != null) {
                 access.close();
@@ -119,36 +123,27 @@ public final class AutoRecovery implements AutoCloseable {
         });
     }
 
-    private void open() {
-        if (closed) {
-            return;
-        }
-        Futures.whenDone(
-                RepairAccess.open(ClientConfig.DEFAULT, cluster, store, transport, loop, entropy),
-                loop,
-                (opened, failure) -> {
-                    if (opened == null) {
-                        later(failure);
-                    } else {
-                        prepare(opened);
-                    }
-                });
+    private Promise<Void> open() {
+        return RepairAccess.open(ClientConfig.DEFAULT, cluster, store, transport, loop, entropy)
+                .thenCompose(opened -> new RepairMarks(
+                                opened.store(), opened.store().cluster())
+                        .prepare(loop)
+                        .whenComplete((ready, failure) -> {
+                            if (failure != null || startup.isClosed()) {
+                                opened.close();
+                            } else {
+                                startServices(opened);
+                            }
+                        }));
     }
 
-    private void prepare(RepairAccess opened) {
-        Futures.whenDone(
-                new RepairMarks(opened.store(), opened.store().cluster()).prepare(loop), loop, (ready, failure) -> {
-                    if (failure != null || closed) {
-                        opened.close();
-                        later(failure);
-                        return;
-                    }
-                    access = opened;
-                    downBookies = new DownBookiesGauge(opened.registry(), metrics.downBookies, loop);
-                    replicator = new Replicator(opened, bookie, config, entropy, metrics);
-                    election = new AuditorElection(
-                            opened.store(), opened.store().cluster(), bookie, loop, yes -> elected(opened, yes));
-                });
+    private void startServices(RepairAccess opened) {
+        startup.close();
+        access = opened;
+        downBookies = new DownBookiesGauge(opened.registry(), metrics.downBookies, loop);
+        replicator = new Replicator(opened, bookie, config, entropy, metrics);
+        election = new AuditorElection(
+                opened.store(), opened.store().cluster(), bookie, loop, yes -> elected(opened, yes));
     }
 
     private void elected(RepairAccess opened, boolean yes) {
@@ -158,12 +153,5 @@ public final class AutoRecovery implements AutoCloseable {
         }
         metrics.auditor.set(yes ? 1 : 0);
         auditor = yes ? new Auditor(opened, config) : null;
-    }
-
-    private void later(@Nullable Throwable failure) {
-        if (!closed) {
-            LOG.warn("lost copies cannot be repaired yet, trying again: {}", String.valueOf(failure));
-            loop.schedule(RETRY_NANOS, this::open);
-        }
     }
 }

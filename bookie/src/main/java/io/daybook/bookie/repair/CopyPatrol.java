@@ -2,6 +2,7 @@ package io.daybook.bookie.repair;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
@@ -32,26 +33,31 @@ final class CopyPatrol {
     private final CopyAudit audit;
     private final RepairMarks marks;
     private final Loop loop;
+    private final PeriodicTask checks;
+    private final PeriodicTask retries;
     private final LedgerSet pending = new LedgerSet();
     private LedgerSet inconclusive = new LedgerSet();
     private LedgerSet complete = new LedgerSet();
     private long roundStartNanos;
-    private boolean active;
-    private boolean retryScheduled;
     private boolean allowed;
-    private boolean closed;
 
     CopyPatrol(RepairAccess access, RepairMarks marks) {
         this.audit = new CopyAudit(access);
         this.marks = marks;
         this.loop = access.home().loop();
         this.roundStartNanos = loop.clock().nanos();
+        this.checks = new PeriodicTask(loop, "the check of copies", ROUND, this::checkNext);
+        // A request can fail without any change of the registry, for example on a broken connection.
+        this.retries = new PeriodicTask(loop, "the retry of inconclusive checks", RETRY_BACKOFF, () -> {
+            retryInconclusive();
+            return loop.completed(null);
+        });
     }
 
     /** Sets whether repair is switched on. */
     void allow(boolean on) {
         allowed = on;
-        checkNext();
+        checks.trigger();
     }
 
     /** Queues a ledger whose metadata was just read, unless it is open, has known losses, or was found complete. */
@@ -67,7 +73,7 @@ final class CopyPatrol {
         }
         if (!complete.contains(ledger.value())) {
             pending.add(ledger.value());
-            checkNext();
+            checks.trigger();
         }
     }
 
@@ -75,45 +81,33 @@ final class CopyPatrol {
     void retryInconclusive() {
         inconclusive.stream().forEach(pending::add);
         inconclusive = new LedgerSet();
-        checkNext();
+        checks.trigger();
     }
 
     void close() {
-        closed = true;
+        checks.close();
+        retries.close();
     }
 
-    /** A bookie can fail to respond once without any change of the registry, as on a connection that has broken. */
     private void retryLater(LedgerId ledger) {
         inconclusive.add(ledger.value());
-        if (!retryScheduled) {
-            retryScheduled = true;
-            loop.schedule(RETRY_BACKOFF.toNanos(), () -> {
-                retryScheduled = false;
-                retryInconclusive();
-            });
-        }
+        retries.start(RETRY_BACKOFF);
     }
 
-    private void checkNext() {
-        if (active || closed || !allowed || pending.isEmpty()) {
-            return;
+    private Promise<Void> checkNext() {
+        if (!allowed || pending.isEmpty()) {
+            return loop.completed(null);
         }
-        active = true;
         LedgerId ledger = new LedgerId(pending.last());
         pending.remove(ledger.value());
-        check(ledger)
+        return check(ledger)
                 .exceptionally(failure -> {
                     LOG.debug("ledger={} its copies cannot be checked now: {}", ledger, failure.getMessage());
                     retryLater(ledger);
                     return null;
                 })
                 .thenCompose(done -> Async.delay(loop, BETWEEN_LEDGERS))
-                .onComplete(
-                        waited -> {
-                            active = false;
-                            checkNext();
-                        },
-                        loopEnded -> close());
+                .thenRun(checks::trigger);
     }
 
     private Promise<Void> check(LedgerId ledger) {

@@ -79,16 +79,7 @@ public final class Drain {
             long bytes,
             int bookiesNeeded,
             boolean certain,
-            @Nullable LedgerId openOne) {
-
-        public Left(int ledgers, int open, long bytes, int bookiesNeeded) {
-            this(ledgers, open, bytes, bookiesNeeded, true);
-        }
-
-        public Left(int ledgers, int open, long bytes, int bookiesNeeded, boolean certain) {
-            this(ledgers, open, bytes, bookiesNeeded, certain, null);
-        }
-    }
+            @Nullable LedgerId openOne) {}
 
     /**
      * A ledger that still names the bookie.
@@ -125,20 +116,18 @@ public final class Drain {
 
     /** Looks which ledgers name the bookie, and marks them unless {@code dryRun}. */
     public Promise<Left> step(boolean dryRun) {
-        Promise<Left> left = loop.promise();
-        loop.run(() -> left.follow(look(dryRun)));
-        return left;
+        return Async.on(loop, () -> look(dryRun));
     }
 
     /** How many of the ledgers marked so far have been moved; for whoever waits for a long {@link #step}. */
     public Promise<Long> moved() {
-        Promise<Long> count = loop.promise();
-        loop.run(() -> count.follow(marks.list(loop)
-                .thenApply(left -> marked.stream().count()
-                        - left.stream()
-                                .filter(ledger -> marked.contains(ledger.value()))
-                                .count())));
-        return count;
+        return Async.on(
+                loop,
+                () -> marks.list(loop)
+                        .thenApply(remaining -> marked.stream().count()
+                                - remaining.stream()
+                                        .filter(ledger -> marked.contains(ledger.value()))
+                                        .count()));
     }
 
     private Promise<Left> look(boolean dryRun) {

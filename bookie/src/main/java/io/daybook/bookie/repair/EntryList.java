@@ -1,6 +1,6 @@
 package io.daybook.bookie.repair;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
@@ -12,9 +12,9 @@ import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.session.ClientLoop;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +25,7 @@ final class EntryList {
     /** Entries of a part. */
     static final long PART = 1 << 20;
 
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // between parts
+    private static final Duration DELAY_BETWEEN_PARTS = Duration.ofMillis(20);
 
     private final long partSize;
     private final List<AvailabilityOfEntries> parts = new ArrayList<>();
@@ -44,39 +44,31 @@ final class EntryList {
      */
     static Promise<EntryList> ask(ClientLoop home, LedgerId ledger, BookieId bookie, long end, boolean partsOnly) {
         boolean parted = end > PART && home.listsParts(bookie);
-        Promise<EntryList> told = home.loop().promise();
+
         EntryList list = new EntryList(parted ? PART : Long.MAX_VALUE);
         if (partsOnly && end > PART && !parted) {
             list.silence = "is not registered, or lists a large ledger only as a whole";
-            told.complete(list);
-        } else {
-            list.ask(home, ledger, bookie, end, told);
+            return home.loop().completed(list);
         }
-        return told;
+        return list.fetchNextPart(home, ledger, bookie, end);
     }
 
-    private void ask(ClientLoop home, LedgerId ledger, BookieId bookie, long end, Promise<EntryList> told) {
+    private Promise<EntryList> fetchNextPart(ClientLoop home, LedgerId ledger, BookieId bookie, long end) {
         Loop loop = home.loop();
         long first = parts.size() * partSize;
         Request part = partSize == Long.MAX_VALUE
                 ? new Request.ListEntries(Tag.V2, ledger.value())
                 : new Request.ListEntries(Tag.V2, ledger.value(), first, first + partSize - 1);
-        Futures.whenDone(
-                home.bookies()
-                        .call(
-                                bookie,
-                                part,
-                                Response.ListEntries.class,
-                                home.config().readTimeout()),
-                loop,
-                (answer, failure) -> {
-                    heard(answer);
-                    if (silence != null || partSize == Long.MAX_VALUE || first + partSize >= end) {
-                        told.complete(this);
-                    } else {
-                        loop.schedule(PAUSE_NANOS, () -> ask(home, ledger, bookie, end, told));
-                    }
-                });
+        return home.bookies()
+                .call(bookie, part, Response.ListEntries.class, home.config().readTimeout())
+                .handle((response, failure) -> {
+                    heard(response);
+                    return silence != null || partSize == Long.MAX_VALUE || first + partSize >= end;
+                })
+                .thenCompose(finished -> finished
+                        ? loop.completed(this)
+                        : Async.delay(loop, DELAY_BETWEEN_PARTS)
+                                .thenCompose(waited -> fetchNextPart(home, ledger, bookie, end)));
     }
 
     private void heard(Response.@Nullable ListEntries answer) {

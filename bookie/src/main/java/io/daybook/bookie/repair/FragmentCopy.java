@@ -285,23 +285,13 @@ final class FragmentCopy {
 
         private void ask(BookieId bookie) {
             Request read = Request.Read.plain(Tag.V2, ledger.value(), entry);
-            Futures.whenDone(
-                    home.bookies()
-                            .call(
-                                    bookie,
-                                    read,
-                                    Response.Read.class,
-                                    home.config().readTimeout()),
-                    loop,
-                    (answer, failure) -> {
-                        if (answer == null) {
-                            promising |= worthRepeating(null);
-                            away = true;
-                            unsure = "%s does not answer (%s)".formatted(bookie, String.valueOf(failure));
-                            askNext();
-                        } else {
-                            onAnswer(bookie, answer);
-                        }
+            home.bookies()
+                    .call(bookie, read, Response.Read.class, home.config().readTimeout())
+                    .onComplete(response -> onAnswer(bookie, response), failure -> {
+                        promising |= worthRepeating(null);
+                        away = true;
+                        unsure = "%s does not answer (%s)".formatted(bookie, String.valueOf(failure));
+                        askNext();
                     });
         }
 

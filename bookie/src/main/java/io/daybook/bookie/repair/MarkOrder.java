@@ -1,5 +1,6 @@
 package io.daybook.bookie.repair;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
@@ -8,7 +9,6 @@ import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.Replication;
-import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.repair.LedgerSet;
 import io.daybook.ledger.session.ClientLoop;
 import java.util.ArrayList;
@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Which of the marked ledgers come next: of all, those with the fewest copies left (R76). To know, it reads the record of each once, and keeps a few bits for it; again only after bookies have come or
@@ -61,7 +60,7 @@ final class MarkOrder {
         }
         List<LedgerId> unknown =
                 due.stream().filter(ledger -> copiesLeft(ledger) < 0).toList();
-        return read(unknown, 0).thenApply(read -> {
+        return Async.forEach(loop, unknown, AT_ONCE, this::read).thenApply(read -> {
             if (!unknown.isEmpty()) {
                 long nowNanos = loop.clock().nanos();
                 freshUntilNanos = nowNanos + (nowNanos - beganNanos) * PAUSE;
@@ -70,20 +69,15 @@ final class MarkOrder {
         });
     }
 
-    private Promise<Boolean> read(List<LedgerId> ledgers, int from) {
-        Promise<Boolean> done = loop.completed(true);
-        int end = Math.min(ledgers.size(), from + AT_ONCE);
-        for (LedgerId ledger : ledgers.subList(from, end)) {
-            Promise<@Nullable Versioned<LedgerMetadata>> read = home.metadata().read(ledger, loop);
-            done = done.thenCompose(before -> read.handle((found, unreadable) -> {
-                if (unreadable == null) {
-                    int copies = found == null ? 0 : copiesLeft(found.value());
-                    known.computeIfAbsent(copies, fresh -> new LedgerSet()).add(ledger.value());
-                }
-                return true;
-            }));
-        }
-        return end == ledgers.size() ? done : done.thenCompose(before -> read(ledgers, end));
+    /** Caches a ledger's remaining copies. If the metadata cannot be read, the count stays unknown. */
+    private Promise<Void> read(LedgerId ledger) {
+        return home.metadata().read(ledger, loop).handle((metadata, failure) -> {
+            if (failure == null) {
+                int copies = metadata == null ? 0 : copiesLeft(metadata.value());
+                known.computeIfAbsent(copies, absent -> new LedgerSet()).add(ledger.value());
+            }
+            return null;
+        });
     }
 
     private List<LedgerId> choose(List<LedgerId> due) {

@@ -1,10 +1,12 @@
 package io.daybook.bookie.repair;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
@@ -13,8 +15,7 @@ import io.daybook.ledger.metadata.repair.RepairLocks;
 import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.ledger.session.ClientLoop;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,183 +27,169 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs marked ledgers, several concurrently, and those with the fewest remaining copies first (R76). Every bookie has
- * one; locks keep them from repairing the same ledger. Its queue and backoffs are derived from the marks, so a restart
- * loses no work. Belongs to its loop.
+ * Re-replicates the ledgers that are marked as under-replicated, starting with those that have the fewest remaining
+ * copies (R76). Every bookie runs one replicator. A lock per ledger keeps two bookies from repairing the same ledger.
+ *
+ * <p>Each poll lists the marks, chooses a batch of ledgers, and starts their repairs, up to {@link #MAX_REPAIRS} at a
+ * time. The next poll can start as soon as the whole batch has been started and another repair could run, so a large
+ * ledger does not hold up the others. All state is derived from the marks, so a restart loses no work.
+ *
+ * <p>Thread safety: confined to its loop, except for {@link #progress}.
  */
 final class Replicator {
     private static final Logger LOG = LoggerFactory.getLogger(Replicator.class);
-    private static final int AT_ONCE = 16; // small ledgers cost round trips; what large ones may cost is the copy rate
-    /** While there are marks that have to wait, or that others work off. */
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** While there are none, twice in a row: then their folders are gone, too, and the first one is told of. */
-    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** Then others may be more urgent than those that it has chosen to be next. */
-    private static final long CHOSEN_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** What a writer has to replace a bookie that is gone; ours do it in half of that (R72, R46e). */
-    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** Concurrency hides the round trips of small ledgers. The load from large ones is limited by {@link CopyPace}. */
+    private static final int MAX_REPAIRS = 16;
 
-    private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(10);
-    private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
+    /** The poll interval while there are marks, which may be in backoff or locked by other bookies. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
+
+    /**
+     * The poll interval after two polls in a row found no work. The parent nodes of the marks have been removed by then,
+     * so the watch reports the next mark.
+     */
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMinutes(1);
+
+    /** After this time the rest of a batch is dropped, because other ledgers may have become more urgent. */
+    private static final Duration BATCH_TIMEOUT = Duration.ofMinutes(1);
+
+    /** The time that a writer gets to replace a lost bookie. Daybook's writers need half of it (R72, R46e). */
+    private static final long WRITER_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final RepairMarks marks;
     private final LedgerRepair.Context context;
-    private final RepairSettings power;
+    private final RepairSettings settings;
     private final Loop loop;
     private final MarkOrder order;
     private final RepairMetrics metrics;
+    private final PeriodicTask polls;
     private final List<MetaStore.Watch> watches;
-    private final Map<LedgerId, Pause> pauses = new TreeMap<>();
+    private final Map<LedgerId, NextAttempt> nextAttempts = new TreeMap<>();
     private final Set<LedgerId> active = new TreeSet<>();
-    private final Deque<LedgerId> queue = new ArrayDeque<>();
-    private final ToldReasons reasons = new ToldReasons();
+    private final ToldReasons loggedReasons = new ToldReasons();
+    private volatile RepairProgress progress = RepairProgress.NONE;
 
-    private volatile RepairProgress progress = RepairProgress.NONE; // written on the loop
-    private Loop.@Nullable Timer timer;
-    private int emptyLooks; // since there were marks
-    private long chosenNanos; // when the queue was filled
-    private boolean looking;
-    private boolean again;
-    private boolean closed;
+    /** Is complete while fewer than {@link #MAX_REPAIRS} repairs are running. */
+    private Promise<Void> capacity;
+
+    /** The number of consecutive polls that found no marks, or found repair switched off. */
+    private int emptyPolls;
 
     /**
-     * Postpones the next attempt for a ledger.
+     * The earliest time for the next attempt to repair a ledger.
      *
-     * @param nanos the length of the backoff
-     * @param open the outcome of the last attempt if that waited for the writer, otherwise null
+     * @param backoffNanos the time between the last attempt and {@code dueNanos}
+     * @param open the outcome of the last attempt if it waited for the ledger's writer, otherwise null
      */
-    private record Pause(long untilNanos, long nanos, RepairOutcome.@Nullable Open open) {}
+    private record NextAttempt(long dueNanos, long backoffNanos, RepairOutcome.@Nullable Open open) {}
 
     Replicator(RepairAccess access, BookieId bookie, RepairConfig config, Entropy entropy, RepairMetrics metrics) {
-        ClientLoop home = access.home();
-        this.loop = home.loop();
+        ClientLoop client = access.home();
+        this.loop = client.loop();
         this.metrics = metrics;
-        this.order = new MarkOrder(home, entropy);
+        this.order = new MarkOrder(client, entropy);
         this.marks = new RepairMarks(access.store(), access.store().cluster());
-        this.power = new RepairSettings(access.store(), access.store().cluster());
+        this.settings = new RepairSettings(access.store(), access.store().cluster());
         this.context = new LedgerRepair.Context(
-                home,
+                client,
                 marks,
                 new RepairLocks(access.store(), access.store().cluster(), bookie),
                 new OperatorCommandStore(access.store(), access.store().cluster()),
                 new CopyPace(config.copyRate(), loop),
                 this::onCopied);
+        this.capacity = loop.completed(null);
+        this.polls = new PeriodicTask(
+                loop, "the repair of ledgers", () -> emptyPolls > 1 ? IDLE_POLL_INTERVAL : POLL_INTERVAL, this::poll);
         this.watches = List.of(
-                marks.watch(this::onMarks, loop),
-                power.watch(this::look, loop),
+                marks.watch(this::onMarksChanged, loop),
+                settings.watch(polls::trigger, loop),
                 access.registry().watch(this::onMembership, loop));
-        look();
+        polls.trigger();
     }
 
-    /** Safe from any thread. */
+    /** Returns the work done since the start. May be called from any thread. */
     RepairProgress progress() {
         return progress;
     }
 
-    /** Begins nothing more; what is under way ends with the connections. */
+    /** Starts no more repairs. Running repairs end when the ledger client is closed. */
     void close() {
-        closed = true;
+        polls.close();
         watches.forEach(MetaStore.Watch::close);
-        queue.clear();
-        if (timer != null) {
-            timer.cancel();
-        }
     }
 
-    /** The folders of a mark are made before it, so that this look may miss it: then the next one is not to be far. */
-    private void onMarks() {
-        emptyLooks = 0;
-        look();
+    /** The watch fires for the parent nodes of a mark, so this poll may miss the mark. The next must follow soon. */
+    private void onMarksChanged() {
+        emptyPolls = 0;
+        polls.trigger();
     }
 
-    /** What was in the way may have gone. */
+    /** Cancels the backoffs of blocked repairs, because the bookie that they need may be available now. */
     private void onMembership() {
-        pauses.values().removeIf(pause -> pause.open() == null);
+        nextAttempts.values().removeIf(next -> next.open() == null);
         order.onMembership();
-        reasons.forget();
-        look();
+        loggedReasons.forget();
+        polls.trigger();
     }
 
-    // ---- which ledgers
-
-    private void look() {
-        if (closed) {
-            return;
-        }
-        if (looking || !queue.isEmpty() || active.size() == AT_ONCE) {
-            again = true; // when there is room
-            return;
-        }
-        looking = true;
-        again = false;
-        Promise<List<LedgerId>> urgent = power.isEnabled(loop)
+    private Promise<Void> poll() {
+        return settings.isEnabled(loop)
                 .thenCompose(on -> marks.list(loop).thenCompose(marked -> {
                     metrics.marked.set(marked.size());
-                    emptyLooks = marked.isEmpty() || !on ? emptyLooks + 1 : 0;
-                    return on ? mostUrgent(marked) : loop.completed(List.of());
-                }));
-        Futures.whenDone(urgent, loop, (ledgers, failure) -> {
-            looking = false;
-            if (failure != null) {
-                LOG.debug("the marks of ledgers to be repaired cannot be read now: {}", failure.getMessage());
-            } else if (ledgers != null && !closed) {
-                queue.addAll(ledgers);
-                chosenNanos = loop.clock().nanos();
-            }
-            fill();
-        });
+                    emptyPolls = marked.isEmpty() || !on ? emptyPolls + 1 : 0;
+                    return on ? order.next(dueLedgers(marked)) : loop.completed(List.<LedgerId>of());
+                }))
+                .exceptionally(failure -> {
+                    LOG.debug("cannot list the under-replicated ledgers, will retry: {}", failure.getMessage());
+                    return List.of();
+                })
+                .thenCompose(this::startBatch);
     }
 
-    private Promise<List<LedgerId>> mostUrgent(List<LedgerId> marked) {
-        pauses.keySet().retainAll(new TreeSet<>(marked));
+    private List<LedgerId> dueLedgers(List<LedgerId> marked) {
+        nextAttempts.keySet().retainAll(new TreeSet<>(marked));
         long now = loop.clock().nanos();
-        List<LedgerId> due = marked.stream()
+        return marked.stream()
                 .filter(ledger -> {
-                    Pause pause = pauses.get(ledger);
-                    return !active.contains(ledger) && (pause == null || pause.untilNanos() - now <= 0);
+                    NextAttempt next = nextAttempts.get(ledger);
+                    return !active.contains(ledger) && (next == null || next.dueNanos() - now <= 0);
                 })
                 .toList();
-        return order.next(due);
     }
 
-    // ---- one after the other
-
-    private void fill() {
-        if (!queue.isEmpty() && loop.clock().nanos() - chosenNanos >= CHOSEN_NANOS) {
-            queue.clear();
-            again = true;
-        }
-        while (!closed && active.size() < AT_ONCE && !queue.isEmpty()) {
-            repair(queue.remove());
-        }
-        if (!closed && !looking && active.size() < AT_ONCE && queue.isEmpty()) {
-            if (again) {
-                look();
-            } else {
-                lookLater();
-            }
-        }
-    }
-
-    private void lookLater() {
-        if (timer != null) {
-            timer.cancel();
-        }
-        timer = loop.schedule(emptyLooks > 1 ? IDLE_NANOS : LOOK_NANOS, this::look);
-    }
-
-    private void repair(LedgerId ledger) {
-        active.add(ledger);
-        Pause before = pauses.get(ledger);
-        Futures.whenDone(
-                LedgerRepair.run(context, ledger, before == null ? null : before.open()), loop, (outcome, never) -> {
-                    active.remove(ledger);
-                    if (outcome != null) {
-                        onOutcome(ledger, before, outcome);
+    private Promise<Void> startBatch(List<LedgerId> batch) {
+        Deadline deadline = Deadline.after(loop.clock(), BATCH_TIMEOUT);
+        return Async.forEachWhile(
+                        loop, batch, 1, () -> !polls.isClosed() && !deadline.expired(loop.clock()), this::startRepair)
+                .thenRun(() -> {
+                    if (deadline.expired(loop.clock())) {
+                        polls.trigger();
                     }
-                    fill();
                 });
+    }
+
+    /** Starts a repair, and completes as soon as another one may be started. */
+    private Promise<Void> startRepair(LedgerId ledger) {
+        active.add(ledger);
+        if (active.size() == MAX_REPAIRS) {
+            capacity = loop.promise();
+        }
+        NextAttempt scheduled = nextAttempts.get(ledger);
+        LedgerRepair.run(context, ledger, scheduled == null ? null : scheduled.open())
+                .onComplete(
+                        outcome -> {
+                            active.remove(ledger);
+                            onOutcome(ledger, scheduled, outcome);
+                            // Restarts the poll interval, so that a poll follows when the backoff has just ended.
+                            polls.postpone();
+                            capacity.complete(null);
+                        },
+                        loopEnded -> close());
+        return capacity;
     }
 
     private void onCopied(long entries, long bytes) {
@@ -211,48 +198,49 @@ final class Replicator {
         metrics.bytes.add(bytes);
     }
 
-    /** After {@link RepairOutcome.Busy} the previous pause stays, so that a writer's grace period does not restart. */
-    private void onOutcome(LedgerId ledger, @Nullable Pause before, RepairOutcome outcome) {
+    /** {@link RepairOutcome.Busy} changes nothing, so that the grace period of a writer does not restart. */
+    private void onOutcome(LedgerId ledger, @Nullable NextAttempt scheduled, RepairOutcome outcome) {
         if (outcome instanceof RepairOutcome.Open open) {
-            pause(ledger, open.inGracePeriod() || before != null ? GRACE_NANOS : PAUSE_NANOS_MIN, open);
+            backOff(ledger, open.inGracePeriod() || scheduled != null ? WRITER_GRACE_NANOS : MIN_BACKOFF_NANOS, open);
         } else if (outcome instanceof RepairOutcome.Blocked blocked) {
-            onBlocked(ledger, before, blocked.why());
-        } else if (outcome instanceof RepairOutcome.Unmarked && before == null) {
-            pause(ledger, PAUSE_NANOS_MIN, null);
+            onBlocked(ledger, scheduled, blocked.why());
+        } else if (outcome instanceof RepairOutcome.Unmarked && scheduled == null) {
+            backOff(ledger, MIN_BACKOFF_NANOS, null);
         } else if (outcome instanceof RepairOutcome.Unmarked) {
-            pauses.remove(ledger);
-            tidy(ledger);
+            // The parent node has been without a mark for a whole backoff, so no process is about to create one.
+            nextAttempts.remove(ledger);
+            marks.removeEmptyDirectories(ledger, loop)
+                    .onComplete(
+                            removed -> {},
+                            failure -> LOG.debug(
+                                    "ledger={} cannot remove the empty parent node of its mark: {}",
+                                    ledger,
+                                    failure.getMessage()));
         } else if (outcome instanceof RepairOutcome.Done) {
-            pauses.remove(ledger);
+            nextAttempts.remove(ledger);
             progress = progress.plusLedger();
             metrics.ledgers.increment();
-            // There may be more marks than were queued.
-            again = true;
+            // There may be more marks than fitted into the batch.
+            polls.trigger();
         }
     }
 
-    /** Its folder has been empty for a while, so nobody is about to put a mark there. */
-    private void tidy(LedgerId ledger) {
-        Futures.whenDone(marks.removeEmptyDirectories(ledger, loop), loop, (removed, failure) -> {
-            if (failure != null) {
-                LOG.debug("ledger={} an empty folder among the marks stays: {}", ledger, failure.getMessage());
-            }
-        });
-    }
-
-    private void onBlocked(LedgerId ledger, @Nullable Pause before, String why) {
+    private void onBlocked(LedgerId ledger, @Nullable NextAttempt scheduled, String reason) {
         metrics.failures.increment();
-        long nanos = before == null || before.open() != null
-                ? PAUSE_NANOS_MIN
-                : Math.min(PAUSE_NANOS_MAX, before.nanos() * 2);
-        // Many obstacles are gone at the second attempt, such as a bookie that was restarting.
-        if (nanos == 2 * PAUSE_NANOS_MIN && !closed && reasons.isNew(why)) {
-            LOG.warn("ledger={} cannot be repaired now: {} ('daybook cluster audit' names all that wait)", ledger, why);
+        long backoffNanos = scheduled == null || scheduled.open() != null
+                ? MIN_BACKOFF_NANOS
+                : Math.min(MAX_BACKOFF_NANOS, scheduled.backoffNanos() * 2);
+        // Only the second failure is logged. The first is often caused by a bookie that is restarting.
+        if (backoffNanos == 2 * MIN_BACKOFF_NANOS && !polls.isClosed() && loggedReasons.isNew(reason)) {
+            LOG.warn(
+                    "ledger={} cannot be repaired now: {} ('daybook cluster audit' lists all waiting ledgers)",
+                    ledger,
+                    reason);
         }
-        pause(ledger, nanos, null);
+        backOff(ledger, backoffNanos, null);
     }
 
-    private void pause(LedgerId ledger, long nanos, RepairOutcome.@Nullable Open open) {
-        pauses.put(ledger, new Pause(loop.clock().nanos() + nanos, nanos, open));
+    private void backOff(LedgerId ledger, long nanos, RepairOutcome.@Nullable Open open) {
+        nextAttempts.put(ledger, new NextAttempt(loop.clock().nanos() + nanos, nanos, open));
     }
 }

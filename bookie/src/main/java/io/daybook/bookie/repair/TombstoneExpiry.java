@@ -1,111 +1,91 @@
 package io.daybook.bookie.repair;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.Tombstones;
+import java.time.Duration;
 import java.util.Arrays;
-import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes tombstones of ledgers that were deleted at least a week ago (R65): by then all bookies know of it, and one that was away finds the record missing. Looks at one slice after the other, each once a day, and
- * removes only what it saw the day before, too, and only if the store's clock went on as it should meanwhile: one that jumps ends none. Belongs to its loop.
+ * Removes the tombstones of ledgers that were deleted at least a week ago (R65). All running bookies have processed a
+ * tombstone by then. A bookie that was down for longer finds that the ledger's metadata is missing.
+ *
+ * <p>Each slice of the tombstones is visited once a day. A tombstone is removed only if it was also there at the
+ * previous visit, and if the metadata store's clock has advanced like the local clock since then. A clock that jumps
+ * forward therefore does not expire tombstones early.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class TombstoneExpiry {
     private static final Logger LOG = LoggerFactory.getLogger(TombstoneExpiry.class);
-    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
-    private static final long KEPT_MILLIS = TimeUnit.DAYS.toMillis(7);
-    private static final long JUMP_MILLIS = TimeUnit.HOURS.toMillis(1);
+    private static final Duration SLICE_INTERVAL = Duration.ofDays(1).dividedBy(Tombstones.SLICES);
+    private static final long RETENTION_MILLIS = TimeUnit.DAYS.toMillis(7);
+    private static final long MAX_CLOCK_DRIFT_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     /**
-     * The tombstones of a slice, as they were at some time.
+     * The tombstones of a slice at the time of a visit.
      *
-     * @param ledgers ascending
+     * @param ledgers the ledger ids, in ascending order
      */
-    private record Seen(long[] ledgers, long nanos, long millis) {}
+    private record Visit(long[] ledgers, long localNanos, long storeMillis) {}
 
     private final Tombstones tombstones;
     private final Loop loop;
-    private final @Nullable Seen[] slices = new Seen[Tombstones.SLICES];
-    private Loop.Timer timer;
-    private int next;
-    private boolean closed;
+    private final PeriodicTask task;
+    private final @Nullable Visit[] lastVisits = new Visit[Tombstones.SLICES];
+    private int nextSlice;
 
     TombstoneExpiry(RepairAccess access) {
         this.loop = access.home().loop();
         this.tombstones = access.home().metadata().tombstones();
-        this.timer = later();
+        this.task = new PeriodicTask(loop, "the expiry of tombstones", SLICE_INTERVAL, this::visitNextSlice);
+        task.start(SLICE_INTERVAL);
     }
 
     void close() {
-        closed = true;
-        timer.cancel();
+        task.close();
     }
 
-    private Loop.Timer later() {
-        return loop.schedule(DAY_NANOS / Tombstones.SLICES, this::look);
-    }
-
-    private void look() {
-        int slice = next;
-        next = (next + 1) % Tombstones.SLICES;
-        Futures.whenDone(
-                tombstones
-                        .ids(slice, loop)
-                        .thenCompose(
-                                ids -> tombstones.storeMillis(loop).thenCompose(millis -> expire(slice, ids, millis))),
-                loop,
-                (done, failure) -> {
-                    if (failure != null) {
-                        LOG.debug("old tombstones stay for another day: {}", failure.getMessage());
-                    }
-                    if (!closed) {
-                        timer = later();
-                    }
+    private Promise<Void> visitNextSlice() {
+        int slice = nextSlice;
+        nextSlice = (slice + 1) % Tombstones.SLICES;
+        return tombstones
+                .ids(slice, loop)
+                .thenCompose(ids -> tombstones.storeMillis(loop).thenCompose(millis -> expire(slice, ids, millis)))
+                .exceptionally(failure -> {
+                    LOG.debug("cannot remove old tombstones, will retry in a day: {}", failure.getMessage());
+                    return null;
                 });
     }
 
-    private Promise<Boolean> expire(int slice, long[] ids, long storeMillis) {
-        Seen before = slices[slice];
-        Seen now = new Seen(ids, loop.clock().nanos(), storeMillis);
+    private Promise<Void> expire(int slice, long[] ids, long storeMillis) {
         Arrays.sort(ids);
-        slices[slice] = now;
-        Promise<Boolean> done = loop.promise();
-        boolean jumped = before != null
-                && Math.abs(now.millis()
-                                - before.millis()
-                                - TimeUnit.NANOSECONDS.toMillis(now.nanos() - before.nanos()))
-                        > JUMP_MILLIS;
-        if (before == null || jumped) {
-            done.complete(true);
-        } else {
-            remove(
-                    Arrays.stream(before.ledgers())
-                            .filter(id -> Arrays.binarySearch(ids, id) >= 0)
-                            .iterator(),
-                    now.millis() - KEPT_MILLIS,
-                    done);
+        Visit previous = lastVisits[slice];
+        Visit current = new Visit(ids, loop.clock().nanos(), storeMillis);
+        lastVisits[slice] = current;
+        if (previous == null || clockJumped(previous, current)) {
+            return loop.completed(null);
         }
-        return done;
+        List<LedgerId> seenTwice = Arrays.stream(previous.ledgers())
+                .filter(id -> Arrays.binarySearch(ids, id) >= 0)
+                .mapToObj(LedgerId::new)
+                .toList();
+        long cutoffMillis = storeMillis - RETENTION_MILLIS;
+        return Async.forEachWhile(
+                loop, seenTwice, 1, () -> !task.isClosed(), ledger -> tombstones.remove(ledger, cutoffMillis, loop));
     }
 
-    private void remove(Iterator<Long> old, long beforeMillis, Promise<Boolean> done) {
-        if (closed || !old.hasNext()) {
-            done.complete(true);
-            return;
-        }
-        Futures.whenDone(tombstones.remove(new LedgerId(old.next()), beforeMillis, loop), loop, (removed, failure) -> {
-            if (failure != null) {
-                done.completeExceptionally(failure);
-            } else {
-                remove(old, beforeMillis, done);
-            }
-        });
+    private static boolean clockJumped(Visit previous, Visit current) {
+        long localMillis = TimeUnit.NANOSECONDS.toMillis(current.localNanos() - previous.localNanos());
+        return Math.abs(current.storeMillis() - previous.storeMillis() - localMillis) > MAX_CLOCK_DRIFT_MILLIS;
     }
 }

@@ -222,6 +222,23 @@ final class PeriodicTaskTest {
     }
 
     @Test
+    void postponingRestartsTheIntervalButDoesNotDelayATriggeredRun() {
+        PeriodicTask task = task(() -> loop.completed(null));
+        task.postpone();
+        runSeconds(20);
+        task.start(INTERVAL);
+        runSeconds(7);
+
+        task.postpone();
+        runSeconds(12);
+        task.trigger();
+        task.postpone();
+        runSeconds(1);
+
+        assertThat(runs).containsExactly(37L, 39L);
+    }
+
+    @Test
     void invalidArgumentsAreRejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new PeriodicTask(loop, "test task", Duration.ZERO, this::noteRun))

@@ -134,6 +134,15 @@ public final class PeriodicTask implements AutoCloseable {
         return result;
     }
 
+    /** Restarts the interval if the task is waiting for its next run. Does nothing in any other state. */
+    public void postpone() {
+        Async.runFor(stopped, () -> {
+            if (state == State.WAITING) {
+                scheduleRun(Check.notNegative("interval", interval.get()));
+            }
+        });
+    }
+
     /** Returns whether the task is closed or its loop has ended. A long run should check this between its steps. */
     public boolean isClosed() {
         return closed || stopped.isDone();
