@@ -180,7 +180,7 @@ final class PlacementLessonsTest {
         Choice refused = strict.replacements(
                 two, ids("b1", "b3"), List.of(1), new Candidates(ids("b2"), List.of(), away.topology()), Map.of());
         assertThat(refused.explained())
-                .isEqualTo("found 0 of 1, since each write set must go on spanning 2 racks"
+                .isEqualTo("found 0 of 1, since each write set must still span 2 racks"
                         + " (b1 is in the ensemble already and is not registered, b2 is in rack r1 like slot 0 (b1),"
                         + " b3 is in the ensemble already and is not registered)");
         // back elsewhere it goes well with b2
@@ -217,7 +217,7 @@ final class PlacementLessonsTest {
 
         assertThat(choice.complete()).isTrue();
         assertThat(mistaken.explained())
-                .isEqualTo("found 0 of 3, since each write set must span 3 racks but the 3 eligible bookies stand in 1"
+                .isEqualTo("found 0 of 3, since each write set must span 3 racks but the 3 eligible bookies are in 1"
                         + " (b1 is in rack default-rack, b2 is in rack default-rack, b3 is in rack default-rack)");
     }
 

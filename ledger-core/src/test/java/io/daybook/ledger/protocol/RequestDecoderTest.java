@@ -22,7 +22,7 @@ final class RequestDecoderTest {
         ByteBuf late = Messages.frame(V3_READ);
         assertThatThrownBy(() -> decoder.decode(late))
                 .isInstanceOf(MalformedFrameException.class)
-                .hasMessageContaining("had changed to v2");
+                .hasMessageContaining("had switched to v2");
         assertThat(late.refCnt()).isZero();
     }
 

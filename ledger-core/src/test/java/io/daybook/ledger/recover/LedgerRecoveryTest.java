@@ -436,7 +436,7 @@ final class LedgerRecoveryTest {
         assertThat(r.trace.toString())
                 .contains(
                         "entry 0 is recovered",
-                        "entry 1 is certainly absent (3 of 3 bookies said no, 0 gave no certain answer), the end is 0",
+                        "entry 1 is certainly absent (3 of 3 bookies lack it, 0 gave no definite response), the end is 0",
                         "closed at entry 0, 10 bytes");
     }
 }

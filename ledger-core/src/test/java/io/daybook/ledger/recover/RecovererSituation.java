@@ -198,9 +198,9 @@ final class RecovererSituation implements StateMachine.Driven {
     }
 
     private static void metadata(StateMachine<RecovererSituation> m) {
-        m.event("record open", "onRecord", s -> s.recovery.onMetadata(s.record, 6));
-        m.event("record in recovery", "onRecord", s -> s.recovery.onMetadata(s.joined(), 6));
-        m.event("record closed", "onRecord", s -> s.recovery.onMetadata(s.record.withClosed(7, 80), 6));
+        m.event("record open", "onMetadata", s -> s.recovery.onMetadata(s.record, 6));
+        m.event("record in recovery", "onMetadata", s -> s.recovery.onMetadata(s.joined(), 6));
+        m.event("record closed", "onMetadata", s -> s.recovery.onMetadata(s.record.withClosed(7, 80), 6));
         m.event("written", "onCommitted", s -> s.h.commit());
         m.event("conflict: open", "onConflict", s -> s.recovery.onConflict(s.record, 9));
         m.event("conflict: in recovery, same last fragment", "onConflict", s -> s.recovery.onConflict(s.joined(), 9));
@@ -233,13 +233,10 @@ final class RecovererSituation implements StateMachine.Driven {
         m.eventNotIn(
                 NOT_COVERED,
                 "pause for fences over",
-                "onPauseOver",
+                "onTimer",
                 s -> s.recovery.onTimer(s.h.attempt, TimerKind.FENCE, 0));
-        m.event(
-                "pause for absence over",
-                "onPauseOver",
-                s -> s.recovery.onTimer(s.h.attempt, TimerKind.ABSENCE, s.entry));
-        m.event("pause of a busy slot over", "onPauseOver", s -> s.recovery.onTimer(s.h.attempt, TimerKind.BUSY, 2));
+        m.event("pause for absence over", "onTimer", s -> s.recovery.onTimer(s.h.attempt, TimerKind.ABSENCE, s.entry));
+        m.event("pause of a busy slot over", "onTimer", s -> s.recovery.onTimer(s.h.attempt, TimerKind.BUSY, 2));
     }
 
     private static void reads(StateMachine<RecovererSituation> m) {

@@ -59,7 +59,7 @@ final class ReplicaSelectorTest {
 
         assertThat(search.exhausted()).isTrue();
         assertThat(search.certain()).isFalse();
-        assertThat(search).hasToString("1 without it, 1 with a damaged copy [b], 1 without a certain answer");
+        assertThat(search).hasToString("1 without it, 1 with a damaged copy [b], 1 without a definite response");
     }
 
     @Test

@@ -95,7 +95,7 @@ final class ConnectionPoolTest extends PoolFixture {
         world.runFor(Duration.ofMillis(100));
         UnreachableException lost = failure(force(numbers.get(0)));
         assertThat(lost.sent()).isFalse();
-        assertThat(lost).hasMessageContaining("the connection that brought its earlier answers is lost");
+        assertThat(lost).hasMessageContaining("the connection that carried its earlier responses is lost");
 
         addDeferred(2, numbers);
         world.runUntil(() -> numbers.size() == 3, Duration.ofSeconds(1));
@@ -139,7 +139,8 @@ final class ConnectionPoolTest extends PoolFixture {
         until(1);
 
         assertThat(told.ends.get(0).failure().sent()).isFalse();
-        assertThat(told.ends.get(0).failure()).hasMessageContaining("bookie b1 was not asked: no connection to it");
+        assertThat(told.ends.get(0).failure())
+                .hasMessageContaining("request to bookie b1 was not sent: no connection to it");
     }
 
     @Test
@@ -159,7 +160,8 @@ final class ConnectionPoolTest extends PoolFixture {
         world.network().healAll();
 
         long before = world.now();
-        assertThat(failure(call(read(2), Response.Read.class, TIMEOUT))).hasMessageContaining("tried again soon");
+        assertThat(failure(call(read(2), Response.Read.class, TIMEOUT)))
+                .hasMessageContaining("the next attempt follows shortly");
         assertThat(Duration.ofNanos(world.now() - before)).isLessThan(Duration.ofMillis(10));
         world.runFor(Duration.ofMillis(60));
         assertThat(world.await(call(read(3), Response.Read.class, TIMEOUT)).entryId())
@@ -196,7 +198,7 @@ final class ConnectionPoolTest extends PoolFixture {
         assertThat(failure(fast).sent()).isTrue();
         assertThat(Duration.ofNanos(world.now() - start)).isBetween(Duration.ofMillis(299), Duration.ofMillis(310));
         assertThat(slow).isNotDone();
-        assertThat(failure(slow)).hasMessageContaining("no answer to READ of ledger 3 in time");
+        assertThat(failure(slow)).hasMessageContaining("did not respond to READ of ledger 3 in time");
         assertThat(Duration.ofNanos(world.now() - start)).isBetween(Duration.ofMillis(8999), Duration.ofMillis(9010));
         assertThat(bookie.closings).isZero();
     }
@@ -303,7 +305,7 @@ final class ConnectionPoolTest extends PoolFixture {
             int before = bookie.closings;
             Promise<Response.Read> read = call(read(1), Response.Read.class, TIMEOUT);
 
-            assertThat(failure(read)).hasMessageContaining("answered what it was not asked");
+            assertThat(failure(read)).hasMessageContaining("sent a response that matches no request");
 
             world.runFor(Duration.ofMillis(500));
             assertThat(bookie.closings).isGreaterThan(before);
@@ -314,12 +316,12 @@ final class ConnectionPoolTest extends PoolFixture {
     void anAnswerAboutAnotherLedgerOrOfAnotherTypeClosesTheConnection() {
         bookie.script((conn, request) -> ScriptedBookie.send(conn, new Response.Force(request.tag(), Status.OK, 4)));
         assertThat(failure(call(new Request.Force(Tag.V2, 3), Response.Force.class, TIMEOUT)))
-                .hasMessageContaining("answered FORCE of ledger 4 to FORCE of ledger 3");
+                .hasMessageContaining("responded with FORCE of ledger 4 to FORCE of ledger 3");
 
         world.runFor(Duration.ofMillis(500));
         bookie.script((conn, request) -> ScriptedBookie.send(conn, new Response.Force(request.tag(), Status.OK, 3)));
         assertThat(failure(call(new Request.ReadLac(Tag.V2, 3), Response.ReadLac.class, TIMEOUT)))
-                .hasMessageContaining("answered what it was not asked");
+                .hasMessageContaining("sent a response that matches no request");
     }
 
     @Test
@@ -345,7 +347,7 @@ final class ConnectionPoolTest extends PoolFixture {
         UnreachableException refused = failure(call(read(3), Response.Read.class, TIMEOUT));
 
         assertThat(refused.sent()).isFalse();
-        assertThat(refused).hasMessageContaining("150B wait to be sent already");
+        assertThat(refused).hasMessageContaining("150B of requests are already waiting to be sent");
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isEqualTo(200);
         world.network().healAll();
         until(2);
@@ -358,7 +360,7 @@ final class ConnectionPoolTest extends PoolFixture {
         UnreachableException failure = failure(call(read(1), Response.Read.class, Duration.ofMillis(100)));
 
         assertThat(failure.sent()).isFalse();
-        assertThat(failure).hasMessageContaining("no connection to it in time");
+        assertThat(failure).hasMessageContaining("timed out waiting for a connection");
     }
 
     @Test

@@ -165,7 +165,7 @@ final class GroupTransportTest {
         until(1);
 
         assertThat(ends.get(0).failure().sent()).isTrue();
-        assertThat(ends.get(0).failure()).hasMessageContaining("gave no answer to GROUP_ADD of ledger 3 in time");
+        assertThat(ends.get(0).failure()).hasMessageContaining("did not respond to GROUP_ADD of ledger 3 in time");
         assertThat(outstanding()).isEqualTo(5 * 28);
         world.node("b1").loop("loop-0").enter(() -> late.forEach(Runnable::run));
         world.runFor(Duration.ofMillis(100));

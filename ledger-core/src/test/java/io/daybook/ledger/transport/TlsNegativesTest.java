@@ -212,9 +212,12 @@ final class TlsNegativesTest {
                 server("self-signed", UNKNOWN, authority.selfSigned("bookie/self")),
                 server("cut off", UNKNOWN, authority.issueByIntermediate("bookie/cut", false)),
                 server("for clients only", "key usage", authority.issueFor("bookie/client", false)),
-                server("another bookie's", "is that of bookie/b2", authority.issue("bookie/b2", b -> b)),
-                server("a proxy's", "is that of proxy/b1", authority.issue("proxy/b1", b -> b)),
-                server("of another cluster", "of cluster 'other'", authority.issueOfCluster("other", "bookie/b1")),
+                server("another bookie's", "belongs to bookie/b2", authority.issue("bookie/b2", b -> b)),
+                server("a proxy's", "belongs to proxy/b1", authority.issue("proxy/b1", b -> b)),
+                server(
+                        "of another cluster",
+                        "belongs to cluster 'other'",
+                        authority.issueOfCluster("other", "bookie/b1")),
                 server("of another host", "No subject alternative", authority.issueForHost("b1.example", "bookie/b1")));
     }
 

@@ -154,7 +154,7 @@ public final class WriterSituation implements StateMachine.Driven {
             s.h.spares.clear();
             s.writer.onChangeRetry();
         });
-        m.event("failed bookie there again", "onBookiesBack()", s -> {
+        m.event("failed bookie there again", "onBookiesReturned()", s -> {
             s.h.back.add(id("b3"));
             s.writer.onBookiesReturned();
         });
@@ -167,7 +167,7 @@ public final class WriterSituation implements StateMachine.Driven {
             s.writer.onMemberRefusing(id("b2"), "is read-only");
         });
         m.event("fragment sealed", "sealFragment()", s -> s.writer.sealFragment());
-        m.event("copies given up", "giveUpCopies()", s -> s.writer.markInFlightCopiesMissing());
+        m.event("copies given up", "markInFlightCopiesMissing()", s -> s.writer.markInFlightCopiesMissing());
     }
 
     private static void metadata(StateMachine<WriterSituation> m) {
@@ -183,7 +183,7 @@ public final class WriterSituation implements StateMachine.Driven {
         conflict(m, "conflict: closed further on", s -> s.writer.metadata().withClosed(1, 20));
         conflict(m, "conflict: closed below our end", s -> s.writer.metadata().withClosed(-1, 0));
         m.event("record gone", "onDeleted()", s -> s.writer.onDeleted());
-        m.event("metadata away", "onMetadataAway", s -> s.writer.onMetadataUnavailable("No answer.", null));
+        m.event("metadata away", "onMetadataUnavailable", s -> s.writer.onMetadataUnavailable("No answer.", null));
         m.event("metadata refused", "onMetadataRefused", s -> s.writer.onMetadataRefused("No.", null));
     }
 

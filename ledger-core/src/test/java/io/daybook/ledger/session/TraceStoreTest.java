@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Decisions can be read by others than those who took them. */
-final class KeptTracesTest {
+final class TraceStoreTest {
     private final ClientWorld cluster = new ClientWorld(8, 4);
     private final LedgerClient client = cluster.client("c");
     private final LedgerClient other = cluster.client("other");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.base.time.Clock;
 import org.junit.jupiter.api.Test;
 
-class UnprovenLimitTest {
+class UnauthenticatedLimitTest {
     private long now;
     private final UnauthenticatedLimit limit = new UnauthenticatedLimit(new Clock() {
         @Override
