@@ -28,9 +28,8 @@ import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.Janitor;
-import io.daybook.namespace.retention.OrphanAudit;
+import io.daybook.namespace.retention.JanitorConfig;
 import io.daybook.namespace.retention.RecordDeletion;
-import io.daybook.namespace.retention.StreamUpkeep;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.reader.StreamReaders;
@@ -149,15 +148,7 @@ public final class Namespaces {
     private static Janitor janitor(
             NamespaceConfig config, NamespaceLayout layout, MetaStore store, LedgerClient ledgers, Loop loop) {
         StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
-        return new Janitor(
-                store,
-                layout,
-                new StreamUpkeep(records, new CursorNodes(store, layout), ledgers, config.writer(), loop),
-                new OrphanAudit(layout.root(), records, ledgers, loop),
-                config.writer().upkeepInterval(),
-                config.writer().fencedDeleteDelay(),
-                config.address(),
-                loop);
+        return new Janitor(store, layout, records, ledgers, JanitorConfig.of(config.writer()), config.address(), loop);
     }
 
     /** Finds the paths of the namespace. Only a {@link SameClusterStore} identifies a cluster to bind it to. */

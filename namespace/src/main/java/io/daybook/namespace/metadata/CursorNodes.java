@@ -25,16 +25,6 @@ public final class CursorNodes {
         this.layout = layout;
     }
 
-    /** Returns the store that holds the namespace. */
-    public MetaStore store() {
-        return store;
-    }
-
-    /** Returns the paths of the namespace. */
-    public NamespaceLayout layout() {
-        return layout;
-    }
-
     /**
      * The state of a cursor's node on which a write is conditional. The node's own version is not enough, because it
      * starts at 0 again when a cursor is deleted and created again.

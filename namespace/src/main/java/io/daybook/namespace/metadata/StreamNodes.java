@@ -1,5 +1,7 @@
 package io.daybook.namespace.metadata;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -17,10 +19,7 @@ import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.SegmentPage;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Stream records as nodes of a {@link MetaStore}, with pages of old segments below them that come and go in the same transaction. Safe from any thread. */
@@ -29,18 +28,24 @@ public final class StreamNodes implements StreamMetadataStore {
     public static final int SEGMENTS_MAX = 256;
 
     private static final int NO_VERSION = -1;
-    private static final int PAGES_KEPT = 1_024;
+    private static final long PAGE_CACHE_BYTES_MAX = 32 << 20;
+
+    /** The approximate heap size of a parsed segment descriptor, and of a cache entry without its segments. */
+    private static final int OBJECT_BYTES = 200;
+
+    /**
+     * Identifies the content of a page. A page never changes, but its path can be reused after a restore of the metadata
+     * store, so a page is cached only for the session that read it.
+     */
+    private record PageKey(String path, long session) {}
 
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final int segmentsMax;
-    private final Map<String, SegmentPage> pages = // read last, by path: they never change
-            Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true) {
-                @Override
-                protected boolean removeEldestEntry(Map.Entry<String, SegmentPage> eldest) {
-                    return size() > PAGES_KEPT;
-                }
-            });
+    private final Cache<PageKey, SegmentPage> pages = Caches.builder()
+            .maximumWeight(PAGE_CACHE_BYTES_MAX)
+            .<PageKey, SegmentPage>weigher((key, page) -> OBJECT_BYTES * (1 + page.getSegmentsCount()))
+            .build();
 
     public StreamNodes(MetaStore store, NamespaceLayout layout) {
         this(store, layout, SEGMENTS_MAX);
@@ -146,7 +151,8 @@ public final class StreamNodes implements StreamMetadataStore {
 
     /** Completes with the page, or with null if it does not exist. */
     private Promise<@Nullable SegmentPage> readPage(String path, Loop loop) {
-        SegmentPage cached = pages.get(path);
+        PageKey key = new PageKey(path, store.sessionId());
+        SegmentPage cached = pages.getIfPresent(key);
         if (cached != null) {
             return loop.completed(cached);
         }
@@ -155,7 +161,7 @@ public final class StreamNodes implements StreamMetadataStore {
                 return null;
             }
             SegmentPage page = StreamMetadataFormat.page(node.data());
-            pages.put(path, page);
+            pages.put(key, page);
             return page;
         });
     }

@@ -9,12 +9,14 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.metadata.LeaderElection;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.TrashRecord;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -46,38 +48,36 @@ public final class Janitor implements AutoCloseable {
     private final StreamUpkeep upkeep;
     private final OrphanAudit orphans;
     private final Duration auditInterval;
-    private final String name;
+
     private final Loop loop;
     private final Pacer pacer;
     private final PeriodicTask rounds;
     private final TruncationQueue truncated;
     private final PeriodicTask urgentWork;
+    private final LeaderElection election;
 
-    private boolean leader;
     private Deadline nextAudit;
 
     /**
      * Creates a janitor that does nothing until it is started.
      *
-     * @param interval the time from the end of one round to the start of the next; must be positive
-     * @param auditInterval the minimum time between two audits for orphaned ledgers
+     * @param streams the stream metadata of the namespace, in {@code store}
      * @param name identifies this process to operators, in the leader node
      */
     public Janitor(
             MetaStore store,
             NamespaceLayout layout,
-            StreamUpkeep upkeep,
-            OrphanAudit orphans,
-            Duration interval,
-            Duration auditInterval,
+            StreamMetadataStore streams,
+            LedgerClient ledgers,
+            JanitorConfig config,
             String name,
             Loop loop) {
+        Duration interval = config.interval();
         this.store = store;
         this.layout = layout;
-        this.upkeep = upkeep;
-        this.orphans = orphans;
-        this.auditInterval = auditInterval;
-        this.name = name;
+        this.upkeep = new StreamUpkeep(store, layout, streams, ledgers, config, loop);
+        this.orphans = new OrphanAudit(layout.root(), streams, ledgers, loop);
+        this.auditInterval = config.auditInterval();
         this.loop = loop;
         this.pacer = new Pacer(loop);
         this.nextAudit = Deadline.after(loop.clock(), auditInterval);
@@ -88,10 +88,13 @@ public final class Janitor implements AutoCloseable {
                 "urgent maintenance of " + layout.root(),
                 interval.compareTo(URGENT_INTERVAL_MAX) < 0 ? interval : URGENT_INTERVAL_MAX,
                 this::runUrgentWork);
+        this.election = LeaderElection.singleNode(
+                store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
     }
 
     /** Starts running rounds whenever this process is the leader. */
     public void start() {
+        election.start();
         rounds.start(Duration.ZERO);
         urgentWork.start(Duration.ZERO);
     }
@@ -102,23 +105,26 @@ public final class Janitor implements AutoCloseable {
         rounds.close();
         urgentWork.close();
         upkeep.clock().close();
-        Async.on(loop, this::releaseLeadership)
+        election.close()
                 .onComplete(done -> {}, failure -> LOG.debug("the leader node will expire with its session", failure));
     }
 
+    private void onLeadershipChange(boolean elected) {
+        if (elected) {
+            LOG.info("this process now maintains the streams of {}", layout.root());
+            rounds.trigger();
+        }
+    }
+
     private Promise<Void> runRoundIfLeader() {
-        return acquireLeadership().thenCompose(elected -> {
-            leader = elected;
-            if (rounds.isClosed()) {
-                return loop.completed(null);
-            }
-            // A standby checks its clock too, so that skew is reported before it takes over.
-            return upkeep.clock().ready().thenCompose(ready -> elected ? runRound() : loop.completed(null));
-        });
+        // Read before the clock check, because winning the election during that check triggers another round.
+        boolean leader = election.isLeader();
+        // A standby checks its clock too, so that skew is reported before it takes over.
+        return upkeep.clock().ready().thenCompose(ready -> leader ? runRound() : loop.completed(null));
     }
 
     private Promise<Void> runUrgentWork() {
-        if (!leader) {
+        if (!election.isLeader()) {
             return loop.completed(null);
         }
         List<String> suspects =
@@ -129,7 +135,7 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> maintainTruncated(StreamId stream) {
-        return truncated.serve(stream, () -> upkeep.run(stream).thenApply(StreamUpkeep.Result::settled));
+        return truncated.serve(stream, () -> upkeep.maintain(stream));
     }
 
     private Promise<Void> runRound() {
@@ -138,42 +144,6 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(done -> children(layout.trashFolder()))
                 .thenCompose(deleted -> forEachStream(deleted, "purge", this::purge))
                 .thenCompose(done -> auditOrphansIfDue());
-    }
-
-    // ---- leadership
-
-    /** Completes with whether this process holds the leader node, which it creates if there is none. */
-    private Promise<Boolean> acquireLeadership() {
-        return store.getLinearizable(layout.leader(), loop).thenCompose(node -> {
-            if (rounds.isClosed()) {
-                return loop.completed(false);
-            }
-            return node == null ? createLeaderNode() : loop.completed(isOwnedByThisSession(node));
-        });
-    }
-
-    private Promise<Boolean> createLeaderNode() {
-        return store.create(layout.leader(), name.getBytes(StandardCharsets.UTF_8), Mode.EPHEMERAL, loop)
-                .thenApply(path -> {
-                    LOG.info("this process now maintains the streams of {}", layout.root());
-                    return true;
-                })
-                .recoverWith(MetaException.class, failure -> {
-                    // Another janitor was faster, or the namespace does not exist yet.
-                    boolean expected = failure.kind() == Kind.NODE_EXISTS || failure.kind() == Kind.NO_NODE;
-                    return expected ? loop.completed(false) : loop.failed(failure);
-                });
-    }
-
-    private Promise<Void> releaseLeadership() {
-        return store.getLinearizable(layout.leader(), loop)
-                .thenCompose(node -> node != null && isOwnedByThisSession(node)
-                        ? store.delete(layout.leader(), node.version(), loop)
-                        : loop.completed(null));
-    }
-
-    private boolean isOwnedByThisSession(Node node) {
-        return node.ephemeralOwner() == store.sessionId();
     }
 
     // ---- the steps of a round
@@ -221,7 +191,7 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> maintain(StreamId stream) {
-        return upkeep.maintain(stream).thenAccept(deleted -> {});
+        return upkeep.maintain(stream).thenAccept(settled -> {});
     }
 
     /** Deletes the ledgers of a deleted stream that are due and, once none is left, its metadata. */

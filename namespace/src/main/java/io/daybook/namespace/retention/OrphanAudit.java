@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: belongs to one loop.
  */
-public final class OrphanAudit {
+final class OrphanAudit {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanAudit.class);
 
     private final String namespace;
@@ -41,7 +41,7 @@ public final class OrphanAudit {
      *
      * @param namespace the path of the namespace, as stored in the metadata of its ledgers
      */
-    public OrphanAudit(String namespace, StreamMetadataStore streams, LedgerClient ledgers, Loop loop) {
+    OrphanAudit(String namespace, StreamMetadataStore streams, LedgerClient ledgers, Loop loop) {
         this.namespace = namespace;
         this.streams = streams;
         this.ledgers = ledgers;

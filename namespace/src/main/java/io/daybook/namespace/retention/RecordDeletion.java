@@ -14,12 +14,12 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.writer.SegmentLedgers;
@@ -40,7 +40,7 @@ public final class RecordDeletion {
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(10);
 
-    private final StreamMetadataStore streams;
+    private final StreamNodes streams;
     private final LedgerClient ledgers;
     private final UpkeepMutations mutations;
     private final ClusterClock clock;
@@ -51,7 +51,7 @@ public final class RecordDeletion {
     public RecordDeletion(
             MetaStore store,
             NamespaceLayout layout,
-            StreamMetadataStore streams,
+            StreamNodes streams,
             LedgerClient ledgers,
             UpkeepMutations mutations,
             ClusterClock clock,
@@ -67,12 +67,12 @@ public final class RecordDeletion {
 
     /** Truncates a stream to {@code offset}, which must not be beyond the tail. The clock must be ready. */
     public Promise<Void> truncate(StreamId stream, long offset) {
-        StreamRecords records = new StreamRecords(streams, stream, loop);
+        StreamRecords records = new StreamRecords(
+                streams, stream, (next, version) -> queue.writeAndEnqueue(streams, next, version), loop);
         return Async.on(loop, () -> records.read(deadline()))
                 .thenCompose(before -> records.change(
                                 mutations.truncate(offset, clock.latestMillis()), deadline(), () -> true)
-                        .thenAccept(after -> logTruncation(before, after, "truncate command")))
-                .thenCompose(done -> enqueue(stream));
+                        .thenAccept(after -> logTruncation(before, after, "truncate command")));
     }
 
     /**
@@ -164,16 +164,6 @@ public final class RecordDeletion {
                     }
                     return limit;
                 });
-    }
-
-    private Promise<Void> enqueue(StreamId stream) {
-        return queue.add(stream).recoverWith(MetaException.class, failure -> {
-            LOG.warn(
-                    "cannot queue a truncated stream; the janitor's next round frees its space: {} stream={}",
-                    failure.getMessage(),
-                    stream);
-            return loop.completed(null);
-        });
     }
 
     private Deadline deadline() {

@@ -1,12 +1,16 @@
 package io.daybook.namespace.retention;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
+import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.retention.RetentionPlan.Oversized;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamException;
@@ -20,7 +24,6 @@ import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.writer.SegmentRewriter;
-import io.daybook.stream.writer.WriterConfig;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
  */
-public final class StreamUpkeep {
+final class StreamUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(StreamUpkeep.class);
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final int INDIVISIBLE_SEGMENTS_MAX = 10_000;
@@ -45,14 +48,8 @@ public final class StreamUpkeep {
     /** A rewrite adds garbage, so it waits while a stream has this much. */
     private static final int GARBAGE_BACKLOG = 1_000;
 
-    /**
-     * The result of maintaining a stream.
-     *
-     * @param settled whether no garbage and no truncated segment is left
-     */
-    record Result(int deletedLedgers, boolean settled) {}
-
     private final StreamMetadataStore store;
+    private final NamespaceLayout layout;
     private final CursorNodes cursors;
     private final LedgerClient ledgers;
     private final UpkeepMutations mutations;
@@ -66,62 +63,49 @@ public final class StreamUpkeep {
     private final Set<StreamId> running = new LinkedHashSet<>();
 
     /** Oversized segments whose batches are too large for a rewrite to free enough. */
-    private final Set<Oversized> indivisible = new LinkedHashSet<>();
+    private final Cache<Oversized, Boolean> indivisible =
+            Caches.builder().maximumSize(INDIVISIBLE_SEGMENTS_MAX).build();
 
-    /** Maintains streams with the timing that {@link JanitorConfig#of} derives from {@code settings}. */
-    public StreamUpkeep(
-            StreamMetadataStore store, CursorNodes cursors, LedgerClient ledgers, WriterConfig settings, Loop loop) {
-        this(store, cursors, ledgers, JanitorConfig.of(settings), loop);
-    }
-
-    /** Maintains the streams of the namespace of {@code cursors}. The local clock is that of {@code loop}. */
-    public StreamUpkeep(
-            StreamMetadataStore store, CursorNodes cursors, LedgerClient ledgers, JanitorConfig config, Loop loop) {
+    /** Creates the upkeep of one namespace. The local clock is that of {@code loop}. */
+    StreamUpkeep(
+            MetaStore metaStore,
+            NamespaceLayout layout,
+            StreamMetadataStore store,
+            LedgerClient ledgers,
+            JanitorConfig config,
+            Loop loop) {
         this.store = store;
-        this.cursors = cursors;
+        this.layout = layout;
+        this.cursors = new CursorNodes(metaStore, layout);
         this.ledgers = ledgers;
         this.mutations = config.mutations();
         this.loop = loop;
-        this.clock = ClusterClock.create(
-                cursors.store(), cursors.layout().root(), "janitor", loop.clock(), loop, ledgers.metrics());
+        this.clock = ClusterClock.create(metaStore, layout.root(), "janitor", loop.clock(), loop, ledgers.metrics());
         this.times = new SegmentTimes(clock, loop);
-        this.abandoned = new AbandonedSegments(cursors.store(), cursors.layout(), ledgers, config, clock, loop);
+        this.abandoned = new AbandonedSegments(metaStore, layout, ledgers, config, clock, loop);
         this.collector = new LedgerCollector(store, ledgers, config, clock, loop);
     }
 
     /**
      * Maintains a stream. Does nothing for a deleted stream.
      *
-     * @return a promise of the number of deleted ledgers, which fails if metadata cannot be read or written
+     * @return a promise of whether no garbage and no truncated segment is left; it fails if the metadata cannot be read
+     *     or written
      */
-    public Promise<Integer> maintain(StreamId stream) {
-        return run(stream).thenApply(Result::deletedLedgers);
-    }
-
-    /**
-     * Maintains a stream.
-     *
-     * @deprecated Use {@link #maintain}.
-     */
-    @Deprecated
-    public Promise<Integer> tend(StreamId stream) {
-        return loop.adopt(maintain(stream));
-    }
-
-    Promise<Result> run(StreamId stream) {
+    Promise<Boolean> maintain(StreamId stream) {
         if (!running.add(stream)) {
-            return loop.completed(new Result(0, false));
+            return loop.completed(false);
         }
         return clock.ready()
                 .thenCompose(ready -> store.read(stream, loop))
                 .thenCompose(found -> {
                     if (found == null || found.value().state() == LifeState.DELETING) {
                         abandoned.forget(stream);
-                        return loop.completed(new Result(0, true));
+                        return loop.completed(true);
                     }
                     return runSteps(new StreamRecords(store, stream, loop), found.value());
                 })
-                .recover(StreamException.Deleted.class, deletedMeanwhile -> new Result(0, true))
+                .recover(StreamException.Deleted.class, deletedMeanwhile -> true)
                 .whenComplete((result, failure) -> {
                     running.remove(stream);
                     if (failure != null) {
@@ -144,7 +128,7 @@ public final class StreamUpkeep {
         return collector.purgeLedgers(stream, deletedMillis);
     }
 
-    private Promise<Result> runSteps(StreamRecords records, StreamMetadata stream) {
+    private Promise<Boolean> runSteps(StreamRecords records, StreamMetadata stream) {
         return attempt("recover the open segment", records, stream, abandoned::recover)
                 .thenCompose(latest -> attempt("cancel an interrupted rewrite", records, latest, this::cancelRewrite))
                 .thenCompose(latest -> attempt("date the segments", records, latest, this::dateSegments))
@@ -152,8 +136,7 @@ public final class StreamUpkeep {
                 .thenCompose(latest -> attempt("free the last truncated segment", records, latest, this::freeTruncated))
                 .thenCompose(latest -> collector
                         .collectGarbage(latest)
-                        .thenApply(deleted -> new Result(
-                                deleted, deleted == latest.garbage().size() && truncatedSegment(latest) == null)));
+                        .thenApply(deleted -> deleted == latest.garbage().size() && truncatedSegment(latest) == null));
     }
 
     /** Runs one step, and completes with the metadata for the next. */
@@ -216,17 +199,14 @@ public final class StreamUpkeep {
     // ---- rewrites
 
     private Promise<StreamMetadata> trim(StreamRecords records, StreamMetadata stream, Oversized oversized) {
-        if (indivisible.contains(oversized) || !canRewrite(stream, oversized.segment())) {
+        if (indivisible.getIfPresent(oversized) != null || !canRewrite(stream, oversized.segment())) {
             return loop.completed(stream);
         }
         return rewriter(records, stream, oversized.segment())
                 .keepNewest(oversized.keepBytes(), oversized.excessBytesMax() / 2)
                 .thenApply(trimmed -> {
                     if (trimmed.equals(stream)) {
-                        if (indivisible.size() == INDIVISIBLE_SEGMENTS_MAX) {
-                            indivisible.remove(indivisible.iterator().next());
-                        }
-                        indivisible.add(oversized);
+                        indivisible.put(oversized, true);
                     }
                     RecordDeletion.logTruncation(
                             stream,
@@ -268,7 +248,7 @@ public final class StreamUpkeep {
     }
 
     private SegmentRewriter rewriter(StreamRecords records, StreamMetadata stream, SegmentInfo segment) {
-        return new SegmentRewriter(cursors.layout().root(), stream, segment, records, ledgers, mutations, clock, loop);
+        return new SegmentRewriter(layout.root(), stream, segment, records, ledgers, mutations, clock, loop);
     }
 
     private Promise<StreamMetadata> change(StreamRecords records, StreamMetadata stream, Mutation mutation) {

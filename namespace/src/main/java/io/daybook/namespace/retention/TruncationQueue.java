@@ -5,9 +5,12 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -30,22 +33,18 @@ final class TruncationQueue {
         this.loop = loop;
     }
 
-    /** Adds a stream after its truncation. If it is queued already, its version changes, so that it stays queued. */
-    Promise<Void> add(StreamId stream) {
-        return store.cas(path(stream), EMPTY, MetaStore.ANY_VERSION, loop)
-                .thenAccept(version -> {})
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NO_NODE ? create(stream) : loop.failed(failure));
-    }
-
-    private Promise<Void> create(StreamId stream) {
-        return store.ensure(directory, loop)
-                .thenCompose(done -> store.create(path(stream), EMPTY, Mode.PERSISTENT, loop))
-                .thenAccept(path -> {})
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NODE_EXISTS ? add(stream) : loop.failed(failure));
+    /**
+     * Writes the metadata of a truncated stream and queues the stream in one transaction, so that a crash cannot separate
+     * the two. The write raises the version of an existing entry, which prevents its removal by a janitor that has not
+     * seen this truncation.
+     *
+     * <p>The entry is created first, together with the queue if the namespace has none yet. An entry without a truncation
+     * is harmless. If the janitor removes the entry in between, the transaction fails with NO_NODE and must be retried.
+     */
+    Promise<Versioned<StreamMetadata>> writeAndEnqueue(StreamNodes streams, StreamMetadata next, int expectedVersion) {
+        List<Op> enqueue = List.of(new Op.Set(path(next.id()), EMPTY, MetaStore.ANY_VERSION));
+        return store.ensure(path(next.id()), loop)
+                .thenCompose(created -> streams.replace(next, expectedVersion, enqueue, loop));
     }
 
     /** Lists the node names of the queued streams, which are their ids. */

@@ -3,12 +3,10 @@ package io.daybook.sim.cluster;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.Janitor;
-import io.daybook.namespace.retention.OrphanAudit;
-import io.daybook.namespace.retention.StreamUpkeep;
+import io.daybook.namespace.retention.JanitorConfig;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams;
@@ -70,16 +68,7 @@ final class ClusterProxy {
         MetaStore store = client.store();
         Loop loop = client.loop();
         StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
-        new Janitor(
-                        store,
-                        layout,
-                        new StreamUpkeep(
-                                records, new CursorNodes(store, layout), client.ledgers(), config.writer(), loop),
-                        new OrphanAudit(layout.root(), records, client.ledgers(), loop),
-                        config.writer().upkeepInterval(),
-                        config.writer().fencedDeleteDelay(),
-                        address(),
-                        loop)
+        new Janitor(store, layout, records, client.ledgers(), JanitorConfig.of(config.writer()), address(), loop)
                 .start();
     }
 }

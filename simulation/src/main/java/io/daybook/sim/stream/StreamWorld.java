@@ -6,17 +6,14 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.Probe;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
-import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.Janitor;
-import io.daybook.namespace.retention.OrphanAudit;
-import io.daybook.namespace.retention.StreamUpkeep;
+import io.daybook.namespace.retention.JanitorConfig;
 import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
@@ -106,20 +103,16 @@ final class StreamWorld {
 
     /** A running janitor whose own metadata operations go through {@code intercept}. */
     Janitor janitor(UnaryOperator<MetaStore> intercept) {
+        return janitor(JanitorConfig.of(config.writer()), intercept);
+    }
+
+    /** Starts a janitor with the given timing, whose metadata operations go through {@code intercept}. */
+    Janitor janitor(JanitorConfig timing, UnaryOperator<MetaStore> intercept) {
         SimNode node = world.node("janitor");
         Loops loops = node.loops("janitor", 1);
-        StreamNodes records = new StreamNodes(node.metaStore(), layout(), config.recordSegmentsMax());
-        LedgerClient client = ledgers.client(loops);
-        Janitor janitor = new Janitor(
-                intercept.apply(node.metaStore()),
-                layout(),
-                new StreamUpkeep(
-                        records, new CursorNodes(node.metaStore(), layout()), client, config.writer(), loops.of(0)),
-                new OrphanAudit(layout().root(), records, client, loops.of(0)),
-                config.writer().upkeepInterval(),
-                config.writer().fencedDeleteDelay(),
-                "janitor",
-                loops.of(0));
+        MetaStore store = intercept.apply(node.metaStore());
+        StreamNodes streams = new StreamNodes(store, layout(), config.recordSegmentsMax());
+        Janitor janitor = new Janitor(store, layout(), streams, ledgers.client(loops), timing, "janitor", loops.of(0));
         janitor.start();
         return janitor;
     }

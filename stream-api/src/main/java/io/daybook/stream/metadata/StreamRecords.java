@@ -28,11 +28,23 @@ public final class StreamRecords {
 
     private final StreamMetadataStore store;
     private final StreamId stream;
+    private final ConditionalWrite conditionalWrite;
     private final Loop loop;
     private @Nullable Versioned<StreamMetadata> seen; // as last read or written here
     private long seenSession;
 
+    /** Replaces the metadata if it has the expected version, with the contract of {@link StreamMetadataStore#replace}. */
+    public interface ConditionalWrite {
+        Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion);
+    }
+
     public StreamRecords(StreamMetadataStore store, StreamId stream, Loop loop) {
+        this(store, stream, (next, version) -> store.replace(next, version, loop), loop);
+    }
+
+    /** Creates an instance that writes through {@code conditionalWrite}, which may add operations to the transaction. */
+    public StreamRecords(StreamMetadataStore store, StreamId stream, ConditionalWrite conditionalWrite, Loop loop) {
+        this.conditionalWrite = conditionalWrite;
         this.store = store;
         this.stream = stream;
         this.loop = loop;
@@ -158,7 +170,7 @@ public final class StreamRecords {
             }
             long session = store.sessionId();
             seen = null; // until the outcome is known
-            Futures.whenDone(store.replace(next, found.version(), loop), loop, (written, failed) -> {
+            Futures.whenDone(conditionalWrite.replace(next, found.version()), loop, (written, failed) -> {
                 if (written != null) {
                     cache(written, session);
                     answer.complete(written.value());
