@@ -83,7 +83,7 @@ class ProxyCommandsTest {
                         .fine(0)
                         .lines())
                 .containsExactlyInAnyOrder(line(here, "UP", 1), line(there, "DRAINING", 0));
-        Ran.daybook("proxy", "move", "s", there).refused(ExitCode.UNAVAILABLE, "takes no streams now");
+        Ran.daybook("proxy", "move", "s", there).refused(ExitCode.UNAVAILABLE, "does not accept streams at the moment");
         Ran.daybook("proxy", "drain", there, "--end").fine(0);
         Ran.daybook("proxy", "move", "s", there).fine(0);
     }

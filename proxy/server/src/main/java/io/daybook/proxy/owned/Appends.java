@@ -8,19 +8,23 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The appends of one client to one stream. They are stored in the order of the calls, and none is stored after the
- * first that fails. Safe from any thread.
+ * A session in which one client appends to one stream. Appends are stored in the order of the calls, and none is stored
+ * after the first one that fails.
+ *
+ * <p>Thread safety: all methods may be called from any thread.
  */
 public interface Appends extends AutoCloseable {
 
     /** Appends all records or none. */
     CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options);
 
-    /** Ends the session. Appends that were submitted are still stored. */
+    /** Ends the session. Appends that have already been submitted are still stored. */
     @Override
     void close();
 
-    /** Returns the size of records for quotas and memory limits: their content, and one byte for each record. */
+    /**
+     * Returns the size that counts for quotas and memory limits: the content of the records, plus one byte per record.
+     */
     static long bytes(List<LogRecord> records) {
         long content = records instanceof EncodedRecords encoded
                 ? encoded.contentBytes()

@@ -11,14 +11,22 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Evens out what proxies have to do: one that has much more than the others hands them a stream now and then. Belongs to the loop. */
+/**
+ * Balances the append load between proxies. Once a minute, a proxy whose load is well above the mean hands one stream
+ * to the least loaded proxy.
+ *
+ * <p>Thread safety: the rounds run on the loop. {@link #start} and {@link #close} may be called from any thread.
+ */
 final class Balancer {
     private static final Logger LOG = LoggerFactory.getLogger(Balancer.class);
     private static final Duration FIRST = Duration.ofSeconds(5);
     private static final Duration INTERVAL = Duration.ofMinutes(1);
-    private static final Duration STAY = Duration.ofMinutes(10); // so that no stream goes to and fro
-    private static final double MUCH = 1.25; // times the mean
-    private static final long WORTH_IT = 1 << 20; // bytes a second
+    // A stream is moved only after this proxy has owned it for this long, so that it does not move back and forth.
+    private static final Duration STAY = Duration.ofMinutes(10);
+    // A proxy is overloaded if its load is at least this multiple of the mean.
+    private static final double MUCH = 1.25;
+    // Below this load, a proxy never counts as overloaded.
+    private static final long WORTH_IT = 1 << 20;
 
     private final OwnershipTable table;
     private final Placement placement;
@@ -33,13 +41,13 @@ final class Balancer {
     }
 
     /**
-     * What a stream of ours has to take.
+     * The append rate of one stream of this proxy.
      *
-     * @param age how long it has been ours
+     * @param age how long this proxy has owned the stream
      */
     record Load(String stream, long bytesPerSecond, Duration age) {}
 
-    /** Which stream should go where. */
+    /** The decision to hand a stream to the proxy with the URL {@code to}. */
     record Move(String stream, String to) {}
 
     void start() {
@@ -58,17 +66,17 @@ final class Balancer {
     }
 
     private void move(Move move) {
-        LOG.info("this proxy has more to do than the others; stream {} goes to {}", move.stream(), move.to());
+        LOG.info("this proxy has more load than the others; moving stream {} to {}", move.stream(), move.to());
         transfers
                 .give(move.stream(), move.to())
                 .onComplete(
-                        done -> {}, failure -> LOG.warn("stream {} stays: {}", move.stream(), failure.getMessage()));
+                        done -> {}, failure -> LOG.warn("cannot move stream {}: {}", move.stream(), failure.getMessage()));
     }
 
     /**
-     * The largest stream that leaves the one who gets it with no more than us.
+     * Chooses the busiest stream that can move without giving the receiving proxy more load than this one keeps.
      *
-     * @param states of all proxies, this one first
+     * @param states the states of all proxies, this one first
      */
     static Optional<Move> choose(List<Load> loads, List<ProxyState> states) {
         ProxyState self = states.get(0);
@@ -83,7 +91,8 @@ final class Balancer {
                 .min(Comparator.comparingLong(ProxyState::bytesPerSecond))
                 .orElseThrow();
         long most = (self.bytesPerSecond() - idlest.bytesPerSecond()) / 2;
-        long least = most / 10; // less makes no difference
+        // Moving a smaller stream would make no noticeable difference.
+        long least = most / 10;
         return loads.stream()
                 .filter(load -> load.age().compareTo(STAY) >= 0
                         && load.bytesPerSecond() <= most

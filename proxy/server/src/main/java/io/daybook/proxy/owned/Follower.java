@@ -22,19 +22,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A reader for a client that follows a stream. It takes records from the stream's {@link SharedTail}, and uses a
- * private reader only while it is behind the records that the tail keeps.
+ * private reader only while it is behind the records in that buffer.
  *
- * <p>The private reader is charged to the budget for readers, and records are delivered only once the memory for their
- * response is reserved. A read waits for both as it waits for records, and is empty if its time runs out. A follower
- * that waits at the tail holds neither.
+ * <p>Reads are subject to two memory budgets. The private reader is charged to the budget for readers, and records are
+ * delivered only when the memory for their response has been reserved. A read waits for memory in the same way as for
+ * records, and returns no records if it times out. A follower that waits at the tail of the stream holds no memory of
+ * either budget.
  *
- * <p>Thread safety: the methods of {@link StreamReader} are safe from any thread, with one {@code next} at a time. All
- * other state belongs to the loop.
+ * <p>Thread safety: the methods of {@link StreamReader} may be called from any thread, with one {@code next} at a time.
+ * All other state belongs to the loop.
  */
 final class Follower implements StreamReader {
     private static final long TAIL_OPEN_TIMEOUT_NANOS = 100_000_000;
     private static final long IDLE_TIMEOUT_NANOS = 1_000_000_000;
     private static final long PRIVATE_WAIT_NANOS = 1_000_000_000;
+    // After this time, the private reader is closed if other followers are waiting for reader memory.
     private static final long TIME_SLICE_NANOS = 200_000_000;
     private static final Duration WAIT_MAX = Duration.ofDays(1);
 
@@ -46,7 +48,7 @@ final class Follower implements StreamReader {
     private final Loop loop;
 
     private @Nullable StreamReader privateReader;
-    // What the private reader has returned, while there is no memory for the response.
+    // Records that the private reader has returned, and that wait for response memory.
     private @Nullable Records undelivered;
     // Whether a read is using the private reader or its undelivered records.
     private boolean busy;
@@ -64,8 +66,10 @@ final class Follower implements StreamReader {
     private record Read(int maxRecords, long maxBytes, long deadlineNanos, Promise<Records> result) {}
 
     /**
-     * @param privateReader positioned at {@code offset} and covered by {@code readerMemory}, or null
-     * @param responseMemory null if the records are not sent to a client
+     * Creates a follower that starts at {@code offset}.
+     *
+     * @param privateReader a reader at {@code offset} whose memory is reserved in {@code readerMemory}, or null
+     * @param responseMemory the memory for responses, or null if the records are not sent to a client
      */
     Follower(
             SharedTails tails,
@@ -107,7 +111,11 @@ final class Follower implements StreamReader {
         return result;
     }
 
-    /** @param awaitOpening whether to wait briefly for a shared tail that is being opened */
+    /**
+     * Serves a read from the shared tail if possible, and otherwise from the private reader.
+     *
+     * @param awaitOpening whether to wait briefly for a shared tail that is being opened
+     */
     private void serve(Read read, boolean awaitOpening) {
         Throwable failure = closedBy != null ? closedBy : followed().failure();
         if (failure != null) {
@@ -199,7 +207,10 @@ final class Follower implements StreamReader {
         return tails.tail(followed(), stream, options.stored());
     }
 
-    /** Closes the private reader as soon as the tail has the next offset, because an open reader prefetches. */
+    /**
+     * Closes the private reader as soon as the shared tail has the next offset, because an open reader prefetches
+     * records.
+     */
     private void switchToSharedTail() {
         if (closedBy != null || followed().failure() != null) {
             return;
@@ -264,7 +275,7 @@ final class Follower implements StreamReader {
 
     private void openReader(Read read) {
         if (responseMemory != null) {
-            // It may have been granted for records that the shared tail has dropped since.
+            // Memory may have been reserved for records that the shared tail has evicted since.
             responseMemory.reservation().release();
         }
         Futures.whenDone(
@@ -296,7 +307,7 @@ final class Follower implements StreamReader {
         }
     }
 
-    /** A long wait is split, so that a follower that has caught up switches to the shared tail in between. */
+    /** Splits a long wait into short ones, so that a follower that has caught up can switch to the shared tail. */
     private void readPrivately(StreamReader reader, Read read) {
         busy = true;
         Duration wait = Duration.ofNanos(Math.min(remainingNanos(read), PRIVATE_WAIT_NANOS));
@@ -317,7 +328,7 @@ final class Follower implements StreamReader {
                 }));
     }
 
-    /** A client that stops reading must not keep prefetched records in memory. */
+    /** Starts the idle timeout, so that a client that stops reading does not keep prefetched records in memory. */
     private void closeReaderWhenIdle() {
         usedNanos = loop.clock().nanos();
         if (!idleCheckScheduled && privateReader != null) {
@@ -350,7 +361,7 @@ final class Follower implements StreamReader {
 
     // ---- position and life cycle
 
-    /** Returns the end of the stream as far as it is known here. Safe from any thread. */
+    /** Returns the tail offset of the stream as far as this follower knows it. May be called from any thread. */
     long tail() {
         return Math.max(offset, knownTail);
     }
@@ -376,7 +387,10 @@ final class Follower implements StreamReader {
                 Outcome.NOT_APPLIED, "the reader of stream %s was closed".formatted(stream.name()))));
     }
 
-    /** Frees everything, and fails the current read and later ones with {@code reason}. Only from the loop. */
+    /**
+     * Releases all resources, and fails the current read and later ones with {@code reason}. Must be called on the
+     * loop.
+     */
     void close(StreamException reason) {
         if (closedBy != null) {
             return;

@@ -3,16 +3,16 @@ package io.daybook.proxy.owned;
 import java.time.Duration;
 
 /**
- * How long a proxy keeps streams, and how fast it lets them grow.
+ * The idle timeout and the append rate limits of a proxy. All rates are in bytes per second, and 0 means unlimited.
  *
- * @param idleRelease after so long without an append a stream is given back
- * @param streamRate bytes a second for each stream, 0 for any
- * @param totalRate bytes a second for all of them, 0 for any
- * @param callerRate bytes a second for each caller, 0 for any
+ * @param idleRelease the time without an append after which the proxy releases a stream
+ * @param streamRate the limit for each stream
+ * @param totalRate the limit for all streams together
+ * @param callerRate the limit for each caller
  */
 public record Limits(Duration idleRelease, long streamRate, long totalRate, long callerRate) {
 
-    /** Without a limit for callers. */
+    /** Creates limits without a rate limit per caller. */
     public Limits(Duration idleRelease, long streamRate, long totalRate) {
         this(idleRelease, streamRate, totalRate, 0);
     }
@@ -21,7 +21,7 @@ public record Limits(Duration idleRelease, long streamRate, long totalRate, long
         return streamRate > 0 || totalRate > 0 || callerRate > 0;
     }
 
-    /** No limit but that of time. */
+    /** Returns limits with the given idle timeout and without rate limits. */
     public static Limits idle(Duration release) {
         return new Limits(release, 0, 0);
     }

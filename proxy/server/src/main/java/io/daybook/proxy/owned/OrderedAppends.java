@@ -18,11 +18,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends at this proxy, or has the owner append if its caller cannot reach that one. What is asked may come from any thread; the rest belongs to the loop.
+ * A session of ordered appends. The appends go to this proxy's writer, or are forwarded to the owner of the stream if
+ * the client cannot reach that owner.
  *
- * <p>A session that has only a name resolves it with its first request, and then stays with that stream.
+ * <p>A session that has only a stream name resolves it with its first request, and then stays with that stream.
  *
- * <p>Several requests are under way at a time only if whatever refuses one would refuse those behind it, too: else a later one could be stored behind a failure.
+ * <p>A request is pipelined behind another only if every reason to reject the earlier one also rejects the later one.
+ * Otherwise the later request could be stored after a failure.
+ *
+ * <p>Thread safety: the methods of {@link Appends} may be called from any thread. All state belongs to the loop.
  */
 final class OrderedAppends implements Appends {
     private static final int TURNS_MAX = 4;
@@ -35,13 +39,20 @@ final class OrderedAppends implements Appends {
     private final ArrayDeque<StreamTask> waiting = new ArrayDeque<>();
     private final ArrayDeque<StreamTask> underWay = new ArrayDeque<>();
     private Target target;
-    private @Nullable Appends owner; // another proxy, if the caller cannot reach it
-    private int turns; // how often the stream was looked for somewhere else
-    private boolean stopped; // since a request has failed
+    // The session at the owning proxy while appends are forwarded, otherwise null.
+    private @Nullable Appends owner;
+    // How often the session has switched between appending locally and forwarding.
+    private int turns;
+    // Whether a request has failed, so that no further one may be sent until the failure has been handled.
+    private boolean stopped;
     private boolean identifying;
     private boolean over;
 
-    /** @param hops how many proxies have handed the requests on */
+    /**
+     * Creates a session.
+     *
+     * @param hops how many proxies have already forwarded the session
+     */
     OrderedAppends(OwnedStreams streams, OtherProxies proxies, String self, Target target, int hops, Loop loop) {
         this.streams = streams;
         this.proxies = proxies;
@@ -90,7 +101,10 @@ final class OrderedAppends implements Appends {
             return options.expectedOffset() == AppendOptions.ANY_OFFSET && !hasTxids();
         }
 
-        /** Whether this one is certainly refused if {@code before} is: for its number, which would leave a hole, or because it has the same conditions. */
+        /**
+         * Returns whether this request is certain to be rejected if {@code before} is. That is the case if its sequence
+         * number would then leave a gap, or if both requests have the same conditions.
+         */
         boolean goesAlongWith(StreamTask before) {
             ProducerSequence last = before.options.producer();
             ProducerSequence next = options.producer();
@@ -178,7 +192,7 @@ final class OrderedAppends implements Appends {
 
     private static StreamException behindFailure() {
         return new StreamException.Closed(
-                Outcome.NOT_APPLIED, "an earlier append of this session has failed; begin another one");
+                Outcome.NOT_APPLIED, "an earlier append of this session has failed; start a new session");
     }
 
     private void onDone() {
@@ -189,7 +203,8 @@ final class OrderedAppends implements Appends {
         Throwable failure = first == null ? null : first.failure;
         if (failure == null) {
             sendWaiting();
-        } else if (underWay.stream().allMatch(StreamTask::isDone)) { // those behind it are refused in a moment
+        } else if (underWay.stream().allMatch(StreamTask::isDone)) {
+            // Handles the failure only when the later requests have been rejected too.
             if (!findOwner(failure)) {
                 over = true;
                 leaveOwner();
@@ -200,15 +215,19 @@ final class OrderedAppends implements Appends {
         }
     }
 
-    /** Has all that is under way sent again where the stream is, if the caller cannot do that himself and nothing was stored; else false. */
+    /**
+     * Queues all requests in flight again, to be sent to the stream's current owner. Returns false, and does nothing,
+     * if a request may have been stored or if the client can follow a redirect itself.
+     */
     private boolean findOwner(Throwable failure) {
         if (turns == TURNS_MAX || !underWay.stream().allMatch(StreamTask::isCertainlyNotStored)) {
             return false;
         }
         String has = Redirects.proxyBehind(failure);
-        if (owner != null && failure instanceof StreamException.Unavailable) { // it does not answer here either
+        if (owner != null && failure instanceof StreamException.Unavailable) {
+            // This proxy cannot reach the owner either, so it waits for the stream to become free.
             leaveOwner();
-            target = target.waiting();
+            target = target.presumingDead();
         } else if (owner != null && has.equals(self)) {
             leaveOwner();
         } else if (owner == null

@@ -11,15 +11,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The calls that move streams between proxies. Addresses are URLs, such as {@code http://10.0.0.7:3180}. A call fails
- * with Unavailable and an unknown outcome if the proxy does not respond. Safe from any thread.
+ * The calls that this proxy makes to other proxies, to move streams and forward appends. Addresses are URLs, such as
+ * {@code http://10.0.0.7:3180}. If a proxy does not respond, the call fails with Unavailable and an unknown outcome.
+ *
+ * <p>Thread safety: all methods may be called from any thread.
  */
 public interface OtherProxies {
 
     /** How often a request can be forwarded. The limit ends loops while a stream moves between proxies. */
     int HOPS_MAX = 2;
 
-    /** For a proxy that is alone: every call fails. */
+    /** The implementation for a proxy without peers, in which every call fails. */
     OtherProxies NONE = new OtherProxies() {
         @Override
         public CompletableFuture<Void> take(String address, String stream, boolean handed) {
@@ -44,10 +46,11 @@ public interface OtherProxies {
 
     /**
      * Makes the proxy at {@code address} the owner of a stream that has none. Fails with Owned if another process owns
-     * it, and with Unavailable if that proxy accepts no streams.
+     * the stream, and with Unavailable if that proxy accepts no streams.
      *
-     * @param handed whether the caller has owned the stream until now. Only then may the other proxy wait for its own
-     *     pending offer of the stream; otherwise both could wait for each other.
+     * @param handedOver whether the caller has owned the stream until now. If the receiving proxy is itself offering
+     *     the stream to others, it waits for that offer only in this case. Otherwise two proxies could wait for each
+     *     other.
      */
     CompletableFuture<Void> take(String address, String stream, boolean handed);
 
@@ -65,7 +68,7 @@ public interface OtherProxies {
             @Override
             public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
                 return CompletableFuture.failedFuture(new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED, "there is no way to append at %s".formatted(address), null));
+                        Outcome.NOT_APPLIED, "cannot forward appends to the proxy at %s".formatted(address), null));
             }
 
             @Override

@@ -9,21 +9,21 @@ import io.daybook.stream.Records;
 import io.daybook.stream.StoredBatch;
 import org.jspecify.annotations.Nullable;
 
-/** What a proxy counts of the streams it owns and of those who follow streams. Belongs to the proxy's loop. */
+/** The metrics of a proxy's owned streams and followers. Belongs to the proxy's loop. */
 final class OwnedMetrics {
     private final Counter delivered;
     private final Timer handOvers;
     private final Counter unhanded;
 
-    /** Streams that are with this proxy, those that are being opened included. */
+    /** The number of streams that this proxy owns or is acquiring. */
     final Gauge owned;
 
-    /** Streams whose newest records are kept for all who follow them. */
+    /** The number of open {@link SharedTail}s. */
     final Gauge tails;
 
     final Gauge followers;
 
-    // requests refused because of a limit
+    // The numbers of rejected requests, by the limit that rejected them.
     final Counter overStreamRate;
     final Counter overCallerRate;
     final Counter overTotalRate;
@@ -46,7 +46,12 @@ final class OwnedMetrics {
         return metrics.counter("daybook.proxy.refused", "limit", limit);
     }
 
-    /** A stream was handed over within {@code nanos}, during which it took no appends; to nobody if {@code to} is null or empty. */
+    /**
+     * Records a hand-over.
+     *
+     * @param acceptor the proxy that has accepted the stream; null or empty if the hand-over failed
+     * @param nanos how long the stream accepted no appends
+     */
     void handed(@Nullable String to, long nanos) {
         if (to == null || to.isEmpty()) {
             unhanded.increment();
@@ -55,7 +60,7 @@ final class OwnedMetrics {
         }
     }
 
-    /** Somebody who follows a stream gets {@code records}. */
+    /** Counts records that are delivered to a client. */
     void delivered(Records records) {
         long bytes = 0;
         for (ReadRecord record : records) {

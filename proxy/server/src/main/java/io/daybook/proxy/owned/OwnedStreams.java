@@ -30,18 +30,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends for whoever asks. The first append to a stream makes this proxy its owner, or another one whose turn it is; when none has come for a while the stream is given back. What it is asked may come
- * from any thread; the rest belongs to the loop.
+ * Serves the requests that need a stream's writer, such as appends. The first request for a stream makes this proxy its
+ * owner, unless {@link Placement} prefers another proxy. The stream is released when it has had no request for
+ * {@link Limits#idleRelease}.
  *
- * <p>Writers are cached by name, but a request is only ever served by the writer of its stream's id. A request without
- * an id first has its name resolved in the metadata store, because the cache learns of changes late. A request with an
- * id needs no such read: deleting a stream fences its writer.
+ * <p>Writers are cached by stream name, but a request is served only by the writer that has the stream id of the
+ * request. If a request has no id, its name is first resolved in the metadata store, because the cache learns of
+ * deletions and renames late. A request with an id needs no such read, because deleting a stream fences its writer.
+ *
+ * <p>Thread safety: public methods may be called from any thread. All state belongs to the loop.
  */
 public final class OwnedStreams implements AutoCloseable {
     private static final Duration TIDY_INTERVAL_MAX = Duration.ofSeconds(1);
-    private static final int WAITING_MAX = 10_000; // for each stream
-    private static final int RESOLVING_MAX = 100_000; // for all streams
-    private static final long WAITING_BYTES_MAX = 64 << 20; // for all
+    // Maximum number of requests that wait for one stream.
+    private static final int WAITING_MAX = 10_000;
+    // Maximum number of requests, over all streams, that wait for their stream name to be resolved.
+    private static final int RESOLVING_MAX = 100_000;
+    // Maximum size of all waiting requests together.
+    private static final long WAITING_BYTES_MAX = 64 << 20;
 
     private final Namespace namespace;
 
@@ -58,12 +64,19 @@ public final class OwnedStreams implements AutoCloseable {
 
     private final NameChanges names;
     private final StreamRequests requests;
-    // Requests whose id differs from that of the cached writer, by name and id, while the name is resolved
+    // The requests whose stream id differs from that of the cached writer, and that wait until the name has been
+    // resolved again. The key is {@link #recheckKey}.
     private final TreeMap<String, List<StreamTask<?>>> rechecking = new TreeMap<>();
-    private int resolving; // requests that wait for the id of their stream
-    private long waitingBytes; // in requests for streams that are being opened
+    // The number of requests that wait for their stream name to be resolved.
+    private int resolving;
+    // The size of the requests that wait for a name to be resolved or for a stream to be acquired.
+    private long waitingBytes;
 
-    /** @param self the address of this proxy, as {@code namespace} has it */
+    /**
+     * Creates the service and starts its background tasks.
+     *
+     * @param self the URL of this proxy, under which {@code namespace} is registered
+     */
     public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
         this.namespace = namespace;
         this.requests = new StreamRequests(namespace);
@@ -90,13 +103,15 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Which stream is meant, and by whom.
+     * The stream that a request addresses, with details about the caller.
      *
-     * @param name its name
-     * @param id its identity, where the caller knows it, else 0: a name may have come to mean another stream
-     * @param gone address of a proxy that does not answer the caller, and is not to have the stream; or an empty word
-     * @param waits whether that proxy has gone for good, so that a stream that it has will soon be free
-     * @param caller who appends, for quotas
+     * @param name the name of the stream
+     * @param id the id of the stream, or 0 if the caller does not know it. The id protects against a name that now
+     *     refers to another stream.
+     * @param unreachableProxy the URL of a proxy that the caller cannot reach, and that must therefore not be offered
+     *     the stream; or the empty string
+     * @param presumedDead whether to assume that the unreachable proxy is dead, and to wait until its streams are free
+     * @param caller the name of the caller, for quotas
      */
     public record Target(String name, long id, String gone, boolean waits, String caller) {
 
@@ -104,7 +119,7 @@ public final class OwnedStreams implements AutoCloseable {
             this(name, id, gone, true, "");
         }
 
-        /** The stream of that name, whatever it is. */
+        /** Returns a target for whichever stream has this name. */
         public static Target named(String name) {
             return new Target(name, 0, "");
         }
@@ -122,19 +137,22 @@ public final class OwnedStreams implements AutoCloseable {
             return new Target(name, id, gone, waits, next);
         }
 
-        /** For a caller who cannot reach {@link #gone}, although that may be well. */
+        /**
+         * Returns this target for a caller that cannot reach {@link #unreachableProxy}, although that proxy may be
+         * alive.
+         */
         public Target notWaiting() {
             return new Target(name, id, gone, false, caller);
         }
 
-        Target waiting() {
+        Target presumingDead() {
             return new Target(name, id, gone, true, caller);
         }
     }
 
     /**
-     * Adds the id of the stream to a target that has none. A caller that retries or forwards a request does this first,
-     * so that all attempts mean the same stream. Fails with NotFound, Throttled, Unavailable.
+     * Adds the stream id to a target that has none. A caller that retries or forwards a request does this first, so
+     * that all attempts address the same stream. Fails with NotFound, Throttled or Unavailable.
      *
      * @param bytes how much memory the request holds while it waits
      */
@@ -160,16 +178,21 @@ public final class OwnedStreams implements AutoCloseable {
     private StreamException tooManyWaiting(Target stream) {
         metrics.tooManyWaiting.increment();
         return new StreamException.Throttled(
-                "too much waits already until stream %s can be written; come again in a moment"
+                "too many requests are waiting for stream %s to become writable; retry shortly"
                         .formatted(stream.name()));
     }
 
-    /** Appends as {@link StreamWriter#append} does. Fails with Owned, too, if another process has the stream and keeps it. */
+    /** Appends as {@link StreamWriter#append} does. Also fails with Owned if another process owns the stream. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
         return ask(stream, Appends.bytes(records), true, writer -> writer.append(records, options));
     }
 
-    /** @param refusal asked when its turn has come: why it is not to be appended, or null */
+    /**
+     * Appends without a retry after a loss of ownership. This is for callers that have several appends in flight and
+     * keep them in order themselves.
+     *
+     * @param refusal called just before the append; returns the failure with which to reject the append, or null
+     */
     CompletableFuture<AppendResult> appendOnce(
             Target stream,
             List<LogRecord> records,
@@ -182,35 +205,36 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Many appends of one caller. If he cannot reach the owner, which is the proxy that {@code stream} says to be gone, this proxy hands them on.
+     * Starts a session of ordered appends by one caller. If the owner of the stream is the target's unreachable proxy,
+     * this proxy forwards the appends to the owner.
      *
-     * @param hops how many proxies have handed them on already
+     * @param hops how many proxies have already forwarded the session
      */
     public Appends inOrder(Target stream, int hops) {
         return new OrderedAppends(this, proxies, self, stream, hops, loop);
     }
 
-    /** {@link StreamWriter#lastSequence}. */
+    /** Calls {@link StreamWriter#lastSequence} on the stream's writer. */
     public CompletableFuture<Long> lastSequence(Target stream, long producer) {
         return ask(stream, 0, true, writer -> writer.lastSequence(producer));
     }
 
-    /** {@link StreamWriter#resolve}. */
+    /** Calls {@link StreamWriter#resolve} on the stream's writer. */
     public CompletableFuture<Optional<AppendResult>> resolve(Target stream, AppendAttempt attempt) {
         return ask(stream, 0, true, writer -> writer.resolve(attempt));
     }
 
-    /** {@link StreamWriter#barrier}. */
+    /** Calls {@link StreamWriter#barrier} on the stream's writer. */
     public CompletableFuture<Long> barrier(Target stream) {
         return ask(stream, 0, true, StreamWriter::barrier);
     }
 
-    /** {@link StreamWriter#fence}. */
+    /** Calls {@link StreamWriter#fence} on the stream's writer. */
     public CompletableFuture<Long> fence(Target stream, long value) {
         return ask(stream, 0, true, writer -> writer.fence(value));
     }
 
-    /** Ends a stream for good. */
+    /** Seals a stream, which permanently prevents further appends. */
     public CompletableFuture<Void> seal(Target stream) {
         return ask(stream, 0, true, StreamWriter::seal);
     }
@@ -243,7 +267,7 @@ public final class OwnedStreams implements AutoCloseable {
         if (table.closed) {
             request.answer()
                     .completeExceptionally(
-                            new StreamException.Closed(Outcome.NOT_APPLIED, "this proxy is ending; ask another one"));
+                            new StreamException.Closed(Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy"));
             return;
         }
         List<StreamTask<?>> earlier = rechecking.isEmpty() ? null : rechecking.get(recheckKey(request.target()));
@@ -273,7 +297,8 @@ public final class OwnedStreams implements AutoCloseable {
                     request.answer().completeExceptionally(refusal);
                 } else if (writer != null) {
                     serve(request, owned, writer);
-                } else { // nobody took it, or the refusal concerns another stream of that name
+                } else {
+                    // No proxy accepted the hand-over, or the failure concerns another stream with the same name.
                     serve(request);
                 }
             });

@@ -18,7 +18,13 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The other proxies, and which of them is to have which stream. All of them compute the same from the names alone, and when one comes or goes only its own streams move. Belongs to the loop. */
+/**
+ * Tracks the other proxies, and decides which proxy should own which stream. The order of preference comes from
+ * rendezvous hashing of the proxy URL and the stream name. All proxies therefore compute the same order, and a proxy
+ * that joins or leaves affects only its own streams.
+ *
+ * <p>Thread safety: belongs to the loop, except {@link #start} and {@link #close}.
+ */
 final class Placement {
     private static final Duration LOOK_INTERVAL = Duration.ofSeconds(5);
     private static final Duration SILENCE = Duration.ofSeconds(10);
@@ -28,10 +34,15 @@ final class Placement {
     private final OtherProxies proxies;
     private final Loop loop;
     private final TreeMap<String, Long> silentUntilNanos = new TreeMap<>();
-    private List<String> others = List.of(); // proxies that run
+    // The URLs of the other registered proxies.
+    private List<String> others = List.of();
     private final PeriodicTask refreshes;
 
-    /** @param self the address of this proxy */
+    /**
+     * Creates the placement of one proxy.
+     *
+     * @param self the URL of this proxy
+     */
     Placement(Namespace namespace, String self, OtherProxies proxies, Loop loop) {
         this.namespace = namespace;
         this.self = self;
@@ -40,12 +51,14 @@ final class Placement {
         this.refreshes = new PeriodicTask(loop, "the refresh of the list of proxies", LOOK_INTERVAL, this::look);
     }
 
-    /** Looks for other proxies now and then. */
+    /** Starts to refresh the list of proxies periodically. */
     void start() {
         refreshes.start(Duration.ZERO);
     }
 
-    /** Looks for other proxies; completes in any case. While the metadata store does not answer, those from before count. */
+    /**
+     * Reads the list of proxies. Never fails: while the metadata store is unavailable, the previous list stays in use.
+     */
     Promise<Void> look() {
         return loop.<List<String>>adopt(namespace.processes())
                 .thenAccept(addresses -> others = addresses.stream()
@@ -54,7 +67,7 @@ final class Placement {
                 .recover(Exception.class, unavailable -> null);
     }
 
-    /** Those that run and answer. */
+    /** Returns the other proxies, except those that have recently failed to respond. */
     List<String> others() {
         silentUntilNanos.values().removeIf(until -> until <= loop.clock().nanos());
         return others.stream()
@@ -62,12 +75,12 @@ final class Placement {
                 .toList();
     }
 
-    /** The other proxies, the best place for {@code stream} first. */
+    /** Returns the other proxies in the order of preference for {@code stream}. */
     List<String> othersFor(String stream) {
         return sorted(stream, others());
     }
 
-    /** Those of the other proxies that are a better place for {@code stream} than this one. */
+    /** Returns the proxies that are preferred to this one for {@code stream}, in the order of preference. */
     List<String> betterThanThis(String stream) {
         List<String> all = new ArrayList<>(others());
         all.add(self);
@@ -75,7 +88,12 @@ final class Placement {
         return sorted.subList(0, sorted.indexOf(self));
     }
 
-    /** Asks one after the other. Completes with the one that takes the stream, or an empty word; fails with Owned if somebody has it. */
+    /**
+     * Offers a stream to one proxy after another. Completes with the proxy that has accepted it, or with the empty
+     * string if none has. Fails with Owned if some process already owns the stream.
+     *
+     * @param handedOver see {@link OtherProxies#take}
+     */
     Promise<String> offer(String stream, List<String> to, boolean handed) {
         if (to.isEmpty()) {
             return loop.completed("");
@@ -94,7 +112,10 @@ final class Placement {
                 });
     }
 
-    /** How the others are doing that answer, behind {@code own}. */
+    /**
+     * Refreshes the list of proxies. Completes with the state of this proxy, followed by those of the proxies that
+     * respond.
+     */
     Promise<List<ProxyState>> states(Supplier<ProxyState> own) {
         return look().thenCompose(refreshed -> Async.map(
                         loop,

@@ -6,10 +6,16 @@ import io.daybook.stream.StreamException.Outcome;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Streams that could not be opened. They are left alone for a second, and for twice as long after each further failure. Belongs to the loop. */
+/**
+ * Delays new attempts to open streams that failed to open. The backoff is one second after the first failure, and
+ * doubles after each further one.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
 final class Probation {
     private static final long FIRST_NANOS = 1_000_000_000;
-    private static final long MOST_NANOS = 16 * FIRST_NANOS; // clients have a minute
+    // Well below the minute for which clients retry.
+    private static final long MOST_NANOS = 16 * FIRST_NANOS;
 
     private final Clock clock;
     private final TreeMap<String, Term> terms = new TreeMap<>();
@@ -20,9 +26,8 @@ final class Probation {
         this.clock = clock;
     }
 
-    /** Notes how an attempt ended; {@code refusal} is null if the stream is ours. */
-    void tried(String stream, long id, @Nullable Throwable refusal) {
-        if (refusal instanceof StreamException known && isTrouble(known.code())) {
+    /** Records the outcome of an attempt to open a stream. {@code failure} is null if the attempt succeeded. */
+    void tried(String stream, long id, @Nullable Throwable failure) { if (failure instanceof StreamException known && isTrouble(known.code())) {
             Term last = terms.get(stream);
             long nanos = last == null ? FIRST_NANOS : Math.min(MOST_NANOS, last.nanos() * 2);
             terms.put(stream, new Term(id, clock.nanos() + nanos, nanos, String.valueOf(known.getMessage())));
@@ -38,7 +43,10 @@ final class Probation {
         };
     }
 
-    /** Why {@code stream} is not tried now, or null. With an {@code id} other than 0, only failures of that stream count. */
+    /**
+     * Returns the failure to report while {@code stream} is in backoff, or null. If {@code id} is not 0, only failures
+     * of the stream with that id count.
+     */
     @Nullable
     StreamException refusal(String stream, long id) {
         Term term = terms.get(stream);
@@ -48,11 +56,11 @@ final class Probation {
         long millis = (term.untilNanos() - clock.nanos()) / 1_000_000 + 1;
         return new StreamException.Unavailable(
                 Outcome.NOT_APPLIED,
-                "stream %s could not be opened, and is tried again in %d ms: %s".formatted(stream, millis, term.why()),
+                "stream %s could not be opened, and will be retried in %d ms: %s".formatted(stream, millis, term.why()),
                 null);
     }
 
-    /** Forgets what was long ago. */
+    /** Forgets the streams whose backoff ended long ago. */
     void tidy() {
         terms.values().removeIf(term -> term.untilNanos() + MOST_NANOS < clock.nanos());
     }

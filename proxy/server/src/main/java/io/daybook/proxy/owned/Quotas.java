@@ -7,7 +7,11 @@ import io.daybook.stream.StreamException;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** How fast each stream may grow, how fast each caller may append, and all of them together. Belongs to the loop. */
+/**
+ * Applies the append rate limits: per caller, per stream, and for the whole proxy.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
 final class Quotas {
     private final Limits limits;
     private final Loop loop;
@@ -23,7 +27,11 @@ final class Quotas {
         this.total = new RateLimit(limits.totalRate(), loop);
     }
 
-    /** Does {@code step} now or soon, in the order of a caller's calls for a stream, or has it refused; what is refused counts nowhere. What appends nothing is not held up. */
+    /**
+     * Runs {@code step} now or after a delay, or calls {@code reject} if the delay would be too long. The requests of
+     * one caller for one stream keep their order. A rejected request is not charged to any limit, and a request of 0
+     * bytes is never delayed.
+     */
     void admit(Target target, long bytes, Runnable step, Consumer<StreamException> refuse) {
         if (bytes == 0 || !limits.areSet()) {
             step.run();
@@ -32,7 +40,7 @@ final class Quotas {
         String name = target.name();
         RateLimit stream = streams.computeIfAbsent(name, none -> new RateLimit(limits.streamRate(), loop));
         RateLimit caller = callers.computeIfAbsent(target.caller(), none -> new RateLimit(limits.callerRate(), loop));
-        String excess = "more is appended to stream %s".formatted(name);
+        String excess = "the append rate of stream %s".formatted(name);
         Consumer<StreamException> refuseCaller = refusal -> {
             caller.giveBack(bytes);
             refuse.accept(refusal);
@@ -43,8 +51,9 @@ final class Quotas {
         };
         Runnable all = () -> pass(total, bytes, step, refuseStream, metrics.overTotalRate, excess);
         Runnable more = () -> pass(stream, bytes, all, refuseCaller, metrics.overStreamRate, excess);
-        // first, so that whoever appends too much takes nothing from others
-        pass(caller, bytes, more, refuse, metrics.overCallerRate, "%s appends more".formatted(target.caller()));
+        // The caller's limit comes first, so that a caller that exceeds it uses none of the limits that it shares with
+        // others.
+        pass(caller, bytes, more, refuse, metrics.overCallerRate, "the append rate of %s".formatted(target.caller()));
     }
 
     private static void pass(
@@ -57,11 +66,11 @@ final class Quotas {
         if (!pacing.pass(bytes, step)) {
             refused.increment();
             refuse.accept(new StreamException.Throttled(
-                    "%s than this proxy may take; come again in a moment".formatted(excess)));
+                    "%s exceeds a rate limit of this proxy; retry shortly".formatted(excess)));
         }
     }
 
-    /** Forgets who has been quiet. */
+    /** Removes the limiters of idle streams and callers. */
     void tidy() {
         streams.values().removeIf(RateLimit::isIdle);
         callers.values().removeIf(RateLimit::isIdle);

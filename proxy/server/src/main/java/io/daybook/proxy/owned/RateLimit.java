@@ -3,26 +3,37 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Loop;
 import java.util.ArrayDeque;
 
-/** Lets so many bytes a second pass, and two seconds' worth at once. What comes faster waits in its order, for a second at most. Belongs to the loop. */
+/**
+ * A rate limiter for bytes, which allows a burst of two seconds' worth. Requests above the rate are delayed in order,
+ * by at most one second, and are otherwise rejected.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
 final class RateLimit {
     private static final double NANOS = 1e9;
     private static final long BURST_NANOS = 2_000_000_000;
     private static final long WAIT_NANOS_MAX = 1_000_000_000;
-    private static final int REQUEST_BYTES = 256; // what a request costs beside its content
+    // The fixed cost of a request, which is charged in addition to its content.
+    private static final int REQUEST_BYTES = 256;
 
     private final long bytesPerSecond;
     private final Loop loop;
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
-    private long paidNanos; // when the rate will have caught up with what has passed
+    // The time at which all admitted bytes would have been sent at the configured rate.
+    private long paidNanos;
 
-    /** @param bytesPerSecond 0: any */
+    /**
+     * Creates a limiter.
+     *
+     * @param bytesPerSecond the rate, or 0 for no limit
+     */
     RateLimit(long bytesPerSecond, Loop loop) {
         this.bytesPerSecond = bytesPerSecond;
         this.loop = loop;
         this.paidNanos = loop.clock().nanos();
     }
 
-    /** Does {@code step} now or soon. False, and nothing is done, if it would have to wait for too long. */
+    /** Runs {@code step} now or after a delay. Returns false, and does nothing, if the delay would be too long. */
     boolean pass(long bytes, Runnable step) {
         if (bytesPerSecond == 0) {
             step.run();
@@ -43,7 +54,7 @@ final class RateLimit {
         return true;
     }
 
-    /** What has passed here went no further. */
+    /** Refunds the bytes of an admitted request that another limiter has rejected. */
     void giveBack(long bytes) {
         if (bytesPerSecond > 0) {
             paidNanos -= cost(bytes);
@@ -54,7 +65,7 @@ final class RateLimit {
         return (long) ((bytes + REQUEST_BYTES) * NANOS / bytesPerSecond);
     }
 
-    /** Whether a new one would do the same. */
+    /** Returns whether this limiter is in the same state as a new one, so that it can be discarded. */
     boolean isIdle() {
         return waiting.isEmpty() && paidNanos <= loop.clock().nanos();
     }

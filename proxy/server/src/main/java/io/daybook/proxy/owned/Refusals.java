@@ -16,18 +16,18 @@ public final class Refusals {
     /** Returns the failure that redirects a client to the proxy with this URL. */
     public static StreamException ownedBy(String proxy) {
         return new StreamException.Owned(
-                new StreamOwner("", proxy, 0), "the stream is with the proxy at %s; ask that one".formatted(proxy));
+                new StreamOwner("", proxy, 0), "the stream is owned by the proxy at %s; send the request there".formatted(proxy));
     }
 
     /** Returns the failure of a proxy that is draining or shutting down. */
     static StreamException ending() {
         return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "this proxy takes no streams now; ask another one", null);
+                Outcome.NOT_APPLIED, "this proxy does not accept streams at the moment; use another proxy", null);
     }
 
     /**
-     * Fails with {@code refusal} after confirming that this proxy still owns the stream. A former owner with stale state
-     * cannot store anything, but could refuse an append that the stream would accept.
+     * Fails with {@code refusal} after confirming that this proxy still owns the stream. A former owner cannot store
+     * anything, but its stale state could make it reject an append that the current owner would accept.
      */
     static <T> CompletableFuture<T> confirmed(StreamWriter writer, Throwable refusal) {
         if (!(refusal instanceof StreamException known) || !Redirects.restsOnWhatIsStored(known)) {

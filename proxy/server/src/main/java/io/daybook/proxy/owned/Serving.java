@@ -5,12 +5,12 @@ import io.daybook.namespace.Namespace;
 import io.daybook.stream.Records;
 
 /**
- * The parts of a running proxy that its service is built on.
+ * The components of a running proxy on which its service is built.
  *
- * @param namespace the streams
+ * @param namespace the namespace that the proxy serves
  * @param owned the streams that this proxy owns
  * @param tails the readers that followers share
- * @param loop runs timers
+ * @param loop the loop for timers
  */
 public record Serving(Namespace namespace, OwnedStreams owned, SharedTails tails, Loop loop) {
 

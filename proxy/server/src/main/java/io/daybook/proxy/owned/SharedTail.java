@@ -21,8 +21,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest records of one stream, read once for all who follow it. It begins where the stream ended when the first of them came; whoever is further back reads by himself until then, and again if
- * he falls behind what is kept. Belongs to one loop.
+ * A buffer of the newest records of one stream, which is filled by one reader and shared by all followers of the
+ * stream. The buffer starts at the offset that was the tail when the first follower arrived. A follower that is behind
+ * the buffer uses a private reader until it has caught up.
+ *
+ * <p>Thread safety: belongs to one loop.
  */
 final class SharedTail {
     private static final int RECORDS_MAX = 10_000;
@@ -36,22 +39,30 @@ final class SharedTail {
     private final EndListener onEnd;
     private final LongConsumer onKept;
     private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
-    private final Set<Runnable> waiting = new LinkedHashSet<>(); // for more
+    // The callbacks of the followers that wait for the next change.
+    private final Set<Runnable> waiting = new LinkedHashSet<>();
     private @Nullable StreamReader reader;
     private long keptBytes;
-    private long next = -1; // offset behind what was read, −1 until it begins
+    // The offset after the last buffered record, or -1 until the reader is open.
+    private long next = -1;
     private boolean over;
 
-    /** Told when the tail cannot continue. */
+    /** Is notified when the shared tail stops. */
     interface EndListener {
-        /** The followers' positions cannot be trusted. Called before the waiting followers are woken. */
+        /**
+         * Reports that the positions of the followers may no longer be valid. Called before the waiting followers are
+         * woken.
+         */
         void failed(Throwable failure);
 
-        /** The tail is closed. Unless it has failed, the followers read on by themselves. */
+        /**
+         * Reports that the shared tail is closed. Unless it has failed, the followers can continue with private
+         * readers.
+         */
         void ended();
     }
 
-    /** Some records that follow each other without a gap, or batches of them. */
+    /** The result of one read: consecutive records or batches, starting at offset {@code first}. */
     private record Chunk(long first, Records content, long bytes) {
         long next() {
             return content.endOffset(first);
@@ -59,8 +70,10 @@ final class SharedTail {
     }
 
     /**
-     * @param stored whether it keeps batches instead of records
-     * @param onKept told how many bytes more it keeps, or fewer
+     * Starts to read at the tail of {@code stream}.
+     *
+     * @param stored whether to buffer stored batches instead of decoded records
+     * @param onSizeChange receives each change of the buffer's size in bytes, which may be negative
      */
     SharedTail(LogStream stream, boolean stored, Loop loop, LongConsumer onKept, EndListener onEnd) {
         this.stream = stream;
@@ -101,8 +114,9 @@ final class SharedTail {
     }
 
     /**
-     * Only this reader can tell whether the metadata is the same after an outage. It is therefore kept for as long as a
-     * new reader would wait, and the followers fail if the outage lasts longer.
+     * After an outage, only a reader that was open before it can detect that the metadata has been restored from a
+     * backup. The reader is therefore kept for as long as opening a new one would wait. The followers fail if the
+     * outage lasts longer.
      */
     private void onFailure(StreamReader from, Throwable failure) {
         if (over || !(failure instanceof StreamException.Unavailable)) {
@@ -118,7 +132,7 @@ final class SharedTail {
         });
     }
 
-    /** A metadata restore can also undo the seal, and lose the records that are kept. */
+    /** Keeps polling a sealed stream, because a metadata restore can undo the seal and lose the buffered records. */
     private void checkSealedLater(StreamReader from) {
         loop.schedule(SEALED_CHECK.toNanos(), () -> {
             if (over) {
@@ -162,7 +176,10 @@ final class SharedTail {
         return bytes;
     }
 
-    /** Lets its oldest records go until it has no more than {@code bytesMax}, but for the end of a sealed stream; returns how many bytes that were. */
+    /**
+     * Evicts the oldest records until at most {@code bytesMax} remain, and returns the number of bytes evicted. The
+     * last chunk of a sealed stream is never evicted.
+     */
     long shrink(long bytesMax) {
         long dropped = 0;
         while (keptBytes > bytesMax && !chunks.element().content().endOfStream()) {
@@ -187,17 +204,17 @@ final class SharedTail {
         told.forEach(Runnable::run);
     }
 
-    /** Offset behind the newest record that it has seen, or −1. */
+    /** Returns the offset after the newest record that was read, or -1 until the reader is open. */
     long end() {
         return next;
     }
 
-    /** Whether it is not known yet where it begins. */
+    /** Returns whether the reader is still being opened, so that the start of the buffer is unknown. */
     boolean opening() {
         return !over && next < 0;
     }
 
-    /** Whether {@link #take} can go on at {@code offset}, now or when more has come. */
+    /** Returns whether {@link #take} can serve {@code offset}, either now or when the next record arrives. */
     boolean has(long offset) {
         return !over
                 && next >= 0
@@ -205,7 +222,10 @@ final class SharedTail {
                 && offset >= (chunks.isEmpty() ? next : chunks.peek().first());
     }
 
-    /** The records from {@code offset} on, which it {@linkplain #has has}; null if none has come yet. */
+    /**
+     * Returns records from {@code offset} on, or null if none has arrived yet. {@link #has} must be true for the
+     * offset.
+     */
     @Nullable
     Records take(long offset, int maxRecords, long maxBytes) {
         Iterator<Chunk> newestFirst = chunks.descendingIterator();
@@ -234,7 +254,10 @@ final class SharedTail {
         return new Records(all.records().subList(from, to), all.endOfStream() && to == all.size());
     }
 
-    /** Those of {@code all} that reach beyond {@code offset}, up to the one that reaches {@code maxBytes}. */
+    /**
+     * Returns the batches of {@code all} that end after {@code offset}, up to the first one that reaches
+     * {@code maxBytes}.
+     */
     private static Records batches(Records all, long offset, long maxBytes) {
         List<StoredBatch> some = new ArrayList<>();
         long bytes = 0;
@@ -248,12 +271,14 @@ final class SharedTail {
         return new Records(List.of(), all.endOfStream() && end == all.endOffset(end), List.of(), some);
     }
 
-    /** Calls {@code told} once when something has changed. */
+    /**
+     * Registers a callback that runs once, when the reader has opened, records have arrived, or this tail is closed.
+     */
     void await(Runnable told) {
         waiting.add(told);
     }
 
-    /** Drops {@code told} from those who wait for news. */
+    /** Removes a callback that was registered with {@link #await}. */
     void forget(Runnable told) {
         waiting.remove(told);
     }

@@ -41,12 +41,16 @@ public final class SharedTails implements AutoCloseable {
     private long keptBytes;
     private boolean closed;
 
-    /** Uses as much memory as the JVM can afford. */
+    /** Creates an instance with the default memory budgets for this JVM's heap. */
     public SharedTails(Namespace namespace, Loop loop) {
         this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
     }
 
-    /** @param keptMax the limit for the shared records of all streams together */
+    /**
+     * Creates an instance with the default memory budgets, except for the shared tails.
+     *
+     * @param bufferMax the limit for the buffered records of all streams together
+     */
     public SharedTails(Namespace namespace, Loop loop, DataSize keptMax) {
         this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), keptMax);
     }
@@ -63,7 +67,9 @@ public final class SharedTails implements AutoCloseable {
         this.metrics = new OwnedMetrics(namespace.metrics());
     }
 
-    /** A stream with followers. Its tail is null until one is needed, and after it has ended. */
+    /**
+     * A stream with followers. Its shared tail is null until a follower needs one, and again after that tail has ended.
+     */
     final class Followed implements SharedTail.EndListener {
         private final String key;
         private @Nullable SharedTail tail;
@@ -111,7 +117,8 @@ public final class SharedTails implements AutoCloseable {
     /**
      * Opens a follower. Fails with Throttled if there is no memory for its reader within 30 s.
      *
-     * @param response reserved by each read for the records that it returns; the caller releases it before the next one
+     * @param response the memory that each read reserves for the records that it returns; the caller releases it before
+     *     the next read
      */
     public CompletableFuture<StreamReader> open(
             LogStream stream, StartPosition start, ReaderOptions options, @Nullable ResponseMemory response) {
@@ -138,7 +145,7 @@ public final class SharedTails implements AutoCloseable {
                 this, stream, offset, options, null, memory.readers().newReservation(), response, loop);
     }
 
-    /** Ends all followers, also those opened later, with Unavailable, so that their clients reconnect. */
+    /** Fails all followers with Unavailable, including those opened later, so that their clients reconnect. */
     @Override
     public void close() {
         loop.run(() -> {
@@ -174,7 +181,7 @@ public final class SharedTails implements AutoCloseable {
         return reader instanceof Follower follower ? follower.tail() : reader.offset();
     }
 
-    /** Stored batches have a tail of their own, so that they are decoded only if a follower wants records. */
+    /** Stored batches have a separate shared tail, so that batches are decoded only if a follower wants records. */
     private static String key(StreamId id, boolean stored) {
         return stored ? id + " stored" : id.toString();
     }
@@ -210,7 +217,10 @@ public final class SharedTails implements AutoCloseable {
         return made;
     }
 
-    /** Above the limit, shrinks the largest tails to a total somewhat below it, so that this is rarely needed. */
+    /**
+     * Accounts for a change in the size of a shared tail. Above the limit, shrinks the largest tails until the total is
+     * at most 7/8 of the limit, so that shrinking is rarely needed.
+     */
     private void kept(long more) {
         keptBytes += more;
         if (keptBytes <= keptBytesMax) {

@@ -14,13 +14,14 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Decides which stream a request means, for all protocols, and serves the requests that need no owner.
+ * Resolves the stream that a request addresses, for all protocols, and serves the requests that need no owner.
  *
- * <p>A request has a name and may have an id. Without an id (0), it means the stream that has the name when the request
- * arrives. With an id, it means that stream only, and fails with NotFound or Deleted unless the stream has that name:
- * access rules are checked against the name. For {@code nameVersion}, see {@link Namespace#stream}.
+ * <p>A request has a stream name and may have an id. If the id is 0, the request addresses the stream that has the name
+ * when the request arrives. Otherwise it addresses only the stream with that id, and fails with NotFound or Deleted
+ * unless that stream has the name, because access rules are checked against the name. For {@code nameVersion}, see
+ * {@link Namespace#stream}.
  *
- * <p>Thread safety: safe from any thread.
+ * <p>Thread safety: all methods may be called from any thread.
  */
 public final class StreamRequests {
     private final Namespace namespace;
@@ -29,7 +30,7 @@ public final class StreamRequests {
         this.namespace = namespace;
     }
 
-    /** Finds the stream that a request means. */
+    /** Finds the stream that a request addresses. */
     public CompletableFuture<LogStream> open(String name, long id) {
         return namespace.open(name).thenApply(found -> {
             if (id != 0 && id != found.id().value()) {
@@ -53,7 +54,7 @@ public final class StreamRequests {
                 : namespace.stream(name, new StreamId(id), nameVersion).rename(next);
     }
 
-    /** Replaces the configuration {@code before}. Fails with Invalid if the stream has neither configuration. */
+    /** Changes the configuration from {@code before} to {@code after}. Fails with Invalid if the stream has neither. */
     public CompletableFuture<StreamInfo> configure(
             String name, long id, StreamConfig before, StreamConfig after, OptionalLong nameVersion) {
         return open(name, id, nameVersion)
@@ -81,9 +82,11 @@ public final class StreamRequests {
     /**
      * Truncates a stream.
      *
-     * @param fixedPositionOnly whether to answer a position that can move with ConditionFailed and its current offset.
-     *     A late duplicate of a request with such a position would delete records that were appended in the meantime.
-     * @param clientMillis the time on the client's clock, which must not be ahead if {@code before} is a time
+     * @param fixedPositionOnly whether to reject a position that can move, such as the tail, with ConditionFailed and
+     *     its current offset. A late duplicate of such a request would delete records that were appended in the
+     *     meantime.
+     * @param clientMillis the time on the client's clock, which must not be ahead of the cluster if {@code before} is a
+     *     time
      */
     public CompletableFuture<StreamInfo> truncate(
             String name, long id, StartPosition before, boolean fixedPositionOnly, OptionalLong clientMillis) {
@@ -121,6 +124,6 @@ public final class StreamRequests {
     static StreamException replaced(String name) {
         return new StreamException.Deleted(
                 Outcome.NOT_APPLIED,
-                "the stream that was called %s is gone, and another one has its name".formatted(name));
+                "stream %s was deleted or renamed, and its name now refers to another stream".formatted(name));
     }
 }

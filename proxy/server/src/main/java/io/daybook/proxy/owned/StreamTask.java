@@ -9,8 +9,11 @@ import java.util.function.Function;
 /**
  * A request that needs the writer of a stream.
  *
- * @param bytes how much memory it holds while it waits
- * @param again whether to retry once if ownership turns out to have ended before the request had any effect
+ * @param target the stream that the request addresses
+ * @param bytes how much memory the request holds while it waits
+ * @param mayRetry whether to retry once if ownership turns out to have ended before the request had any effect
+ * @param operation the call to make on the writer
+ * @param response the caller's future
  */
 record StreamTask<T>(
         Target target,

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * learn that it is confirmed.
  */
 public final class TailWait {
-    /** How long to wait for an offset beyond the tail before refusing it. */
+    /** How long to wait for an offset beyond the tail before rejecting it. */
     public static final Duration CONFIRMATION_DELAY = Duration.ofMillis(200);
 
     /** The options of a reader that only waits, and so need not decode records. */
@@ -30,7 +30,7 @@ public final class TailWait {
                 && Futures.cause(failure) instanceof StreamException.OffsetBeyondTail;
     }
 
-    /** Opens a reader. An offset beyond the tail is refused only after the {@link #CONFIRMATION_DELAY}. */
+    /** Opens a reader. An offset beyond the tail is rejected only after the {@link #CONFIRMATION_DELAY}. */
     static CompletableFuture<StreamReader> openReader(
             LogStream stream, StartPosition start, ReaderOptions options, Loop loop) {
         return stream.openReader(start, options)
@@ -44,7 +44,8 @@ public final class TailWait {
     /**
      * Completes with true when all records before {@code offset} are readable, or with false after {@code timeout}.
      *
-     * @param reader is advanced and then closed; closing it earlier ends the wait
+     * @param reader the reader to wait with, which this method advances and then closes; closing it earlier ends the
+     *     wait
      */
     public static CompletableFuture<Boolean> await(StreamReader reader, long offset, Duration timeout, Loop loop) {
         return advance(reader, offset, Deadline.after(loop.clock(), timeout), loop)

@@ -1,5 +1,16 @@
 /**
- * What a proxy does with streams, without a wire: {@link io.daybook.proxy.owned.OwnedStreams} appends for whoever asks. Runs in the simulator, too.
+ * Stream ownership and shared readers of a proxy, independent of any protocol.
+ *
+ * <ul>
+ *   <li>{@link io.daybook.proxy.owned.OwnedStreams} applies quotas and passes requests to the writer of their stream.
+ *   <li>{@code OwnershipTable} acquires and releases streams, whose states are described in {@code OwnedStream}.
+ *       {@code Placement} decides which proxy should own a stream.
+ *   <li>{@link io.daybook.proxy.owned.StreamTransfers} hands streams to other proxies, for a drain or the
+ *       {@code Balancer}.
+ *   <li>{@link io.daybook.proxy.owned.SharedTails} lets the followers of a stream share one reader.
+ * </ul>
+ *
+ * <p>The package also runs in the simulator, so it uses only the clock and timers of its loop.
  */
 @NullMarked
 package io.daybook.proxy.owned;
