@@ -27,18 +27,20 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of one namespace in the metadata store. Safe from any thread; what it says comes on the loop.
+ * Stores the access rules of one namespace in the metadata store.
  *
- * <p>While the store does not answer, the rules that were read last count.
+ * <p>Thread safety: all methods may be called from any thread. Promises complete and listeners run on the loop.
  */
 public final class AccessStore {
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
-    /** Rules are read so often, whether the store tells of changes or not: a revocation must not wait for a notice that was lost. */
+    /**
+     * The rules are polled in addition to the watch, so that a lost notification cannot delay a revocation for long.
+     */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-    /** Revocations are forgotten when no token can be that old. */
+    /** Revocations are dropped after this time, which is longer than any token is valid. */
     private static final long REVOKED_MILLIS = Duration.ofDays(400).toMillis();
 
     private final MetaStore store;
@@ -51,12 +53,12 @@ public final class AccessStore {
         this.loop = loop;
     }
 
-    /** What is allowed now. */
+    /** Reads the current rules. */
     public Promise<StreamRules> read() {
-        return record().thenApply(StreamRules::of);
+        return readNode().thenApply(StreamRules::of);
     }
 
-    /** Allows more: adds to what the principal may do there. */
+    /** Adds permissions to the rule with the same principal and prefix, and completes with the new rules. */
     public Promise<StreamRules> allow(Rule more) {
         return changeRule(more, before -> {
             before.addAll(more.permissions());
@@ -64,7 +66,7 @@ public final class AccessStore {
         });
     }
 
-    /** Allows less: takes these permissions away from the rule of that principal and prefix. */
+    /** Removes permissions from the rule with the same principal and prefix, and completes with the new rules. */
     public Promise<StreamRules> deny(Rule less) {
         return changeRule(less, before -> {
             before.removeAll(less.permissions());
@@ -92,7 +94,10 @@ public final class AccessStore {
         });
     }
 
-    /** Has tokens count no more, at once and also where they are in use. */
+    /**
+     * Revokes tokens, and completes with the new rules. The revocation also ends requests that are already using the
+     * tokens.
+     */
     public Promise<StreamRules> revoke(Revoked revoked) {
         return change(record -> {
             List<Revoked> all = StreamRules.of(record.build()).revoked().stream()
@@ -104,7 +109,10 @@ public final class AccessStore {
         });
     }
 
-    /** The key with which proxies of this namespace sign what they ask of each other; {@code fresh} if they have none yet. */
+    /**
+     * Returns the key with which the proxies of this namespace sign their requests to each other. If the namespace has
+     * no key yet, stores and returns {@code fresh}.
+     */
     public Promise<byte[]> proxyKey(byte[] fresh) {
         return update(record -> {
                     if (record.getProxyKey().isEmpty()) {
@@ -114,13 +122,16 @@ public final class AccessStore {
                 .thenApply(record -> record.getProxyKey().toByteArray());
     }
 
-    /** Tells {@code told} the rules soon after each change, and now and then. The first time is before the answer completes. */
-    public Promise<AutoCloseable> follow(Consumer<StreamRules> told) {
+    /**
+     * Passes the rules to {@code listener} before the returned promise completes, soon after each change, and also
+     * periodically. While the metadata store is unavailable, the listener is not called, so the previous rules stay in
+     * force. Closing the result stops the calls.
+     */
+    public Promise<AutoCloseable> follow(Consumer<StreamRules> listener) {
         return Async.on(
                 loop,
                 () -> read().thenApply(first -> {
-                    told.accept(first);
-                    return new Subscription(told);
+                    listener.accept(first); return new Subscription(listener);
                 }));
     }
 
@@ -155,7 +166,7 @@ public final class AccessStore {
 
     // ---- the node
 
-    private Promise<AccessRecord> record() {
+    private Promise<AccessRecord> readNode() {
         return store.getLinearizable(path, loop).thenApply(AccessStore::parse);
     }
 
@@ -163,7 +174,7 @@ public final class AccessStore {
         try {
             return node == null ? AccessRecord.getDefaultInstance() : AccessRecord.parseFrom(node.data());
         } catch (InvalidProtocolBufferException malformed) {
-            throw new StreamException.Corrupt("the rules of access cannot be read", malformed);
+            throw new StreamException.Corrupt("cannot parse the stored access rules", malformed);
         }
     }
 
@@ -171,7 +182,10 @@ public final class AccessStore {
         return update(change).thenApply(StreamRules::of);
     }
 
-    /** Each change may be made twice, since the answer to the first may be lost. */
+    /**
+     * Applies {@code change} with compare-and-set. It must be idempotent, because it is applied again after a lost
+     * response.
+     */
     private Promise<AccessRecord> update(Consumer<AccessRecord.Builder> change) {
         return Retry.until(
                         loop,

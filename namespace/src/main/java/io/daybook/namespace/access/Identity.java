@@ -3,13 +3,15 @@ package io.daybook.namespace.access;
 import io.daybook.base.Internal;
 
 /**
- * Somebody who has shown who he is.
+ * An authenticated client.
  *
- * @param principal his name
- * @param token id of the token that he has shown; empty for a certificate
- * @param issuedMillis when it was issued, ms since the epoch
- * @param endsMillis from when on it counts no more; {@link Long#MAX_VALUE} for a certificate, which is looked at when the connection is made
- * @param trusted whether it is a proxy of the same namespace, which looks at the rules itself before it asks for somebody
+ * @param principal the name of the client
+ * @param token the id of the token that the client presented, or the empty string if it presented a certificate
+ * @param issuedMillis when the credential was issued, in milliseconds since the epoch
+ * @param endsMillis when the token expires; {@link Long#MAX_VALUE} for a certificate, whose validity is checked only
+ *     when the connection is opened
+ * @param trusted whether the client is another proxy of the same namespace, which has already checked the access rules
+ *     for the request that it forwards
  * @hidden
  */
 @Internal

@@ -2,23 +2,23 @@ package io.daybook.namespace.access;
 
 import java.util.Locale;
 
-/** What somebody may do with a stream. */
+/** An operation on a stream that an access rule can permit. */
 public enum Permission {
     APPEND,
     READ,
-    /** Drop its oldest records, be it by how long they are kept. */
+    /** Deleting the oldest records, either by truncation or by changing the retention. */
     TRUNCATE,
-    /** Make it, or change how it is kept. */
+    /** Creating the stream, or changing its configuration. */
     CREATE,
     DELETE,
-    /** Decide who writes: move it to another proxy, seal it, give up a segment. */
+    /** Controlling who writes: moving the stream to another proxy, sealing it, or force-closing a segment. */
     OWN,
-    /** Learn of it. Who may do anything else may do this, too. */
+    /** Listing and describing the stream. Every other permission implies this one. */
     DESCRIBE,
-    /** Hold, list and delete its cursors. */
+    /** Acquiring, listing and deleting the stream's cursors. */
     CURSOR;
 
-    /** As commands and metadata have it. */
+    /** Returns the lower-case name that is used in commands and in stored rules. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What is allowed; everything else is not.
+ * The access rules of a namespace. An operation is denied unless a rule permits it.
  *
- * @param rules in the order in which they were made, which means nothing
- * @param revoked tokens that count no more
+ * @param rules the rules, whose order has no effect
+ * @param revoked the revoked tokens
  */
 public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
 
-    /** Nobody may do anything. */
+    /** The empty rule set, which permits nothing. */
     public static final StreamRules NONE = new StreamRules(List.of(), List.of());
 
-    /** The principal that stands for all. */
+    /** The wildcard principal, which matches every authenticated client. */
     public static final String ANYBODY = "*";
 
     public StreamRules {
@@ -30,14 +30,15 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
     }
 
     /**
-     * Lets {@code principal}, or {@link #ANYBODY} who has shown who he is, do some things with some streams.
+     * Grants permissions on a set of streams to one principal, or to {@link #ANYBODY}.
      *
-     * @param prefix the stream of this name and those below it: {@code orders} means {@code orders/eu}, too, and not {@code orders-old}; empty for all
+     * @param prefix selects the stream with this name and the streams below it: {@code orders} also matches
+     *     {@code orders/eu}, but not {@code orders-old}. The empty string selects all streams.
      */
     public record Rule(String principal, String prefix, Set<Permission> permissions) {
 
         public Rule {
-            Check.argument(!principal.isBlank(), "a rule needs a principal; %s stands for everybody", ANYBODY);
+            Check.argument(!principal.isBlank(), "a rule needs a principal; use %s for all authenticated clients", ANYBODY);
             Check.argument(!permissions.isEmpty(), "the rule for %s permits nothing; name a permission", principal);
             permissions = Set.copyOf(permissions);
         }
@@ -46,7 +47,7 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
             return stream.equals(prefix) || coversAll(stream);
         }
 
-        /** Whether it covers all streams whose names begin with {@code beginning}. */
+        /** Returns whether this rule covers all streams whose names start with {@code namePrefix}. */
         boolean coversAll(String beginning) {
             return prefix.isEmpty() || beginning.startsWith(prefix.endsWith("/") ? prefix : prefix + "/");
         }
@@ -61,11 +62,11 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
     }
 
     /**
-     * One token, or all that a principal had.
+     * The revocation of one token, or of all tokens of a principal.
      *
-     * @param token its id, or empty
-     * @param principal whose tokens, if no token is named
-     * @param millis those that were issued until then
+     * @param token the id of the token, or the empty string to revoke by principal
+     * @param principal the principal whose tokens are revoked, if {@code token} is empty
+     * @param millis the time of the revocation; a principal's tokens that were issued later stay valid
      */
     public record Revoked(String token, String principal, long millis) {
 
@@ -76,30 +77,31 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
         }
     }
 
-    /** Whether {@code who} still counts. */
+    /** Returns whether the credential of {@code identity} has not been revoked. */
     public boolean knows(Identity who) {
         return who.trusted() || revoked.stream().noneMatch(each -> each.means(who));
     }
 
-    /** Whether {@code who} may do that with the stream of this name. */
+    /** Returns whether {@code identity} has a permission on the stream with this name. */
     public boolean permit(Identity who, Permission asked, String stream) {
         return who.trusted()
                 || rules.stream().anyMatch(rule -> rule.grants(asked) && rule.isFor(who) && rule.covers(stream));
     }
 
-    /** Whether {@code who} may do that with all streams whose names begin with {@code beginning}. */
+    /** Returns whether {@code identity} has a permission on all streams whose names start with {@code namePrefix}. */
     public boolean permitAll(Identity who, Permission asked, String beginning) {
         return who.trusted()
                 || rules.stream().anyMatch(rule -> rule.grants(asked) && rule.isFor(who) && rule.coversAll(beginning));
     }
 
-    // ---- as they are stored
+    // ---- conversion from and to the stored format
 
     static StreamRules of(AccessRecord record) {
         List<Rule> rules = new ArrayList<>();
         for (AccessRule rule : record.getRulesList()) {
             EnumSet<Permission> permissions = EnumSet.noneOf(Permission.class);
-            for (Permission each : Permission.values()) { // those of a later version mean nothing here
+            for (Permission each : Permission.values()) {
+                // Permissions that only a later release knows are ignored.
                 if (rule.getPermissionsList().contains(each.word())) {
                     permissions.add(each);
                 }

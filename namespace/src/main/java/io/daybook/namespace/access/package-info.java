@@ -1,8 +1,9 @@
 /**
- * Who may do what with the streams of a namespace, for proxies: {@link io.daybook.namespace.access.StreamRules} decide, and {@link
- * io.daybook.namespace.access.AccessStore} keeps them in the metadata store, where every proxy follows them. Who reaches the metadata store itself is above these rules.
+ * The access rules that proxies enforce for the streams of a namespace. {@link io.daybook.namespace.access.StreamRules}
+ * evaluates the rules. {@link io.daybook.namespace.access.AccessStore} keeps them in the metadata store, where every
+ * proxy watches them. The rules do not apply to clients that access the metadata store directly.
  *
- * <p>Format: docs/formats/stream-metadata.md.
+ * <p>The format is described in docs/formats/stream-metadata.md.
  */
 @NullMarked
 package io.daybook.namespace.access;

@@ -48,9 +48,12 @@ final class CursorAcquisition {
     private long seenNanos;
 
     /**
-     * @param holder must be unique to this acquisition. After a lost response, it is all that distinguishes this
-     *     acquisition's write from that of another consumer in the same process.
-     * @param resumedEpoch if present, the cursor is acquired only if it still has this lease epoch, and keeps it
+     * Prepares an acquisition, which does nothing until it is started.
+     *
+     * @param holder the holder name to store, which must be unique to this acquisition. After a lost response, only
+     *     this name distinguishes the acquisition's write from that of another consumer in the same process.
+     * @param resumedEpoch if present, the cursor is acquired only if it still has this lease epoch, which then stays
+     *     unchanged
      * @param startOffset finds the offset of a new cursor; not called if the cursor exists
      */
     CursorAcquisition(
@@ -143,7 +146,8 @@ final class CursorAcquisition {
         return loop.<Long>adopt(startOffset.get()).thenCompose(offset -> {
             CursorRecord first = CursorRecord.newBuilder()
                     .setOffset(offset)
-                    // Higher than the epoch of a deleted cursor of this name, whose holder may not have noticed yet.
+                    // Using the time makes the epoch higher than that of a deleted cursor with this name, whose holder
+                    // may still be running.
                     .setLeaseEpoch(loop.clock().millis())
                     .setUpdatedMs(loop.clock().millis())
                     .build();

@@ -63,7 +63,7 @@ final class HeldCursor implements StreamCursor {
     /** The callers that wait for the next write. */
     private List<Promise<Void>> waiting = new ArrayList<>();
 
-    /** Why the cursor was lost, if it was. */
+    /** The failure that reports why the cursor was lost, or null while it is held and after a release. */
     private @Nullable StreamException loss;
 
     private volatile long committedOffset;
@@ -95,7 +95,7 @@ final class HeldCursor implements StreamCursor {
         this.watch = nodes.watchHolders(stream, holderCheck::trigger, loop);
     }
 
-    /** Starts to hold a cursor whose node contains {@code written} at {@code version}; only from the loop. */
+    /** Starts to hold a cursor whose node contains {@code written} at {@code version}. Must be called on the loop. */
     static HeldCursor start(
             CursorNodes nodes,
             StreamId stream,
@@ -137,7 +137,7 @@ final class HeldCursor implements StreamCursor {
 
     @Override
     public CompletableFuture<Void> release() {
-        // The loop may have ended with the namespace, which released the cursor.
+        // Closing the namespace releases the cursor, and may also have ended the loop.
         if (closed.isDone()) {
             return Futures.own(closed);
         }
@@ -185,7 +185,9 @@ final class HeldCursor implements StreamCursor {
         }
     }
 
-    /** Fails a commit after a loss. A deleted cursor that has been created again is reported as taken. */
+    /**
+     * Fails a commit after the cursor was lost. If it was deleted and has been created again, reports it as taken over.
+     */
     private void reject(StreamException reason, Promise<Void> result) {
         if (reason instanceof StreamException.Deleted) {
             nodes.read(stream, name, loop)
@@ -229,7 +231,8 @@ final class HeldCursor implements StreamCursor {
 
     private Promise<CursorNodes.Version> attemptWrite(CursorRecord next) {
         // Earlier releases delete a cursor without raising the version of its parent, so a cursor that was created
-        // again can reach the same version. The watch reports that, unless this process was paused or disconnected.
+        // again can reach the same version. The watch reports the deletion, but not while this process is paused or
+        // disconnected. The node is therefore read first if the lease has run out.
         boolean readFirst = versionInDoubt || loop.clock().nanos() - writtenNanos >= leaseNanos;
         versionInDoubt = true;
         if (!readFirst) {
@@ -301,7 +304,7 @@ final class HeldCursor implements StreamCursor {
     private Promise<?> checkHolder() {
         holderCheckFailed = true;
         return readIfHeld().thenRun(() -> holderCheckFailed = false).recover(StreamException.class, lost -> {
-            // During a release the next holder is no loss, and the write reports the outcome.
+            // During a release, another holder is expected. The write that releases the cursor reports the outcome.
             if (!releasing) {
                 stop(lost);
             }
@@ -328,7 +331,11 @@ final class HeldCursor implements StreamCursor {
         return found.getLeaseEpoch() == leaseEpoch && (found.getHolder().equals(written.getHolder()) || releasedByUs);
     }
 
-    /** @param reason why the cursor was lost, or null after a release */
+    /**
+     * Stops all background work, and completes the waiting callers.
+     *
+     * @param reason why the cursor was lost, or null after a release
+     */
     private void stop(@Nullable StreamException reason) {
         if (closed.isDone()) {
             return;

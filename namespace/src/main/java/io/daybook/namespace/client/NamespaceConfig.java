@@ -9,16 +9,17 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Which namespace, and how this process uses it.
+ * Selects a namespace, and configures how this process uses it. Create an instance with {@link #builder}.
  *
- * @param streamRoot where namespaces live in the metadata store
- * @param namespace which of them
- * @param address how people find this process, shown to those who want a stream it owns
- * @param writer how streams are written
- * @param reader how streams are read
- * @param openTimeout how long to try to reach the metadata store when opening
- * @param recordSegmentsMax how many segments a stream's record lists itself; with more, the older half goes to a node of its own
- * @param adminAddress where this process answers operators over HTTP, as host:port; empty for nowhere
+ * @param streamRoot the path in the metadata store below which namespaces are stored
+ * @param namespace the name of the namespace
+ * @param address identifies this process to other clients and to operators when it owns a stream or holds a cursor
+ * @param writer the configuration of stream writers
+ * @param reader the configuration of stream readers
+ * @param openTimeout how long opening the namespace waits for the metadata store
+ * @param recordSegmentsMax how many segments the metadata node of a stream lists before the older half moves to a
+ *     separate node, called a page; at least 4
+ * @param adminAddress the {@code host:port} of this process's admin HTTP server, or the empty string if it has none
  */
 public record NamespaceConfig(
         String streamRoot,
@@ -30,7 +31,7 @@ public record NamespaceConfig(
         int recordSegmentsMax,
         String adminAddress) {
 
-    /** {@code /daybook/default}. */
+    /** The default configuration, which selects the namespace at {@code /daybook/default}. */
     public static final NamespaceConfig DEFAULT = new NamespaceConfig(
             "/daybook",
             "default",
@@ -42,14 +43,14 @@ public record NamespaceConfig(
             "");
 
     public NamespaceConfig {
-        Objects.requireNonNull(streamRoot, "a namespace needs the root of streams, such as /daybook");
-        Objects.requireNonNull(namespace, "which namespace? Its name is null");
-        Objects.requireNonNull(address, "say how people find this process: its address is null");
-        Objects.requireNonNull(writer, "how are streams written? The configuration is null");
-        Objects.requireNonNull(reader, "how are streams read? The configuration is null");
-        Objects.requireNonNull(adminAddress, "where are operators answered? The address is null; it may be empty");
-        Objects.requireNonNull(openTimeout, "how long to try to open? The time-out is null");
-        Check.argument(recordSegmentsMax >= 4, "a record that lists %s segments is too short", recordSegmentsMax);
+        Objects.requireNonNull(streamRoot, "streamRoot must not be null; use a path such as /daybook");
+        Objects.requireNonNull(namespace, "namespace must not be null");
+        Objects.requireNonNull(address, "address must not be null");
+        Objects.requireNonNull(writer, "writer must not be null");
+        Objects.requireNonNull(reader, "reader must not be null");
+        Objects.requireNonNull(adminAddress, "adminAddress must not be null; use the empty string for none");
+        Objects.requireNonNull(openTimeout, "openTimeout must not be null");
+        Check.argument(recordSegmentsMax >= 4, "recordSegmentsMax must be at least 4, but is %s", recordSegmentsMax);
     }
 
     /**
@@ -85,36 +86,43 @@ public record NamespaceConfig(
         this(streamRoot, namespace, address, writer, reader, openTimeout, StreamNodes.SEGMENTS_MAX);
     }
 
+    /** Returns a copy with the given {@link #streamRoot}. */
     public NamespaceConfig withStreamRoot(String next) {
-        // Accepts what the constructor accepts; the setter is stricter.
+        // Bypasses the builder's setter, which is stricter than the constructor and than this method.
         Builder builder = toBuilder();
         builder.streamRoot = next;
         return builder.build();
     }
 
+    /** Returns a copy with the given {@link #namespace}. */
     public NamespaceConfig withNamespace(String next) {
-        // Accepts what the constructor accepts; the setter is stricter.
+        // Bypasses the builder's setter, which is stricter than the constructor and than this method.
         Builder builder = toBuilder();
         builder.namespace = next;
         return builder.build();
     }
 
+    /** Returns a copy with the given {@link #address}. */
     public NamespaceConfig withAddress(String next) {
         return toBuilder().address(next).build();
     }
 
+    /** Returns a copy with the given {@link #writer} configuration. */
     public NamespaceConfig withWriter(WriterConfig next) {
         return toBuilder().writer(next).build();
     }
 
+    /** Returns a copy with the given {@link #reader} configuration. */
     public NamespaceConfig withReader(ReaderConfig next) {
         return toBuilder().reader(next).build();
     }
 
+    /** Returns a copy with the given {@link #recordSegmentsMax}. */
     public NamespaceConfig withRecordSegmentsMax(int next) {
         return toBuilder().recordSegmentsMax(next).build();
     }
 
+    /** Returns a copy with the given {@link #adminAddress}. */
     public NamespaceConfig withAdminAddress(String next) {
         return toBuilder().adminAddress(next).build();
     }

@@ -1,9 +1,13 @@
 /**
- * Opens namespaces: wires metadata, ledgers, loops, writers and readers together.
+ * The client that accesses a namespace directly, through the metadata store and the bookies.
  *
- * <p>Read {@link io.daybook.namespace.client.Namespaces}: {@code connect} makes threads and connections of its own, which end with
- * the namespace; {@code open} uses the caller's. {@code StoredNamespace} and {@code NamedStream} hold no state of streams; they pass
- * requests to the stream's loop. The only package of streams and namespaces that knows which implementations stand behind the seams.
+ * <p>{@link io.daybook.namespace.client.Namespaces} assembles the client from its components. {@code StoredNamespace}
+ * resolves stream names, and {@code NamedStream} implements the operations on one stream. Neither caches the state of a
+ * stream. {@code NamespaceLifecycle} runs the calls on the loop and closes all handles. {@code CursorAcquisition} and
+ * {@code HeldCursor} implement the leases of cursors.
+ *
+ * <p>This is the only package of streams and namespaces that chooses the implementations of the clock, the metadata
+ * store and the ledger client.
  */
 @NullMarked
 package io.daybook.namespace.client;

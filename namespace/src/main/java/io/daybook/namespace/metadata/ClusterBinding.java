@@ -21,12 +21,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Binds a namespace to one cluster, so that clusters that share a metadata store never use each other's streams.
  *
- * <p>The namespace's {@code cluster} node holds the instance id of its cluster. A cluster that finds the path bound to
- * another one keeps its namespace of that name below {@code <stream root>/.clusters/<instance id>}.
+ * <p>The namespace's {@code cluster} node holds the instance id of its cluster. If the namespace is bound to another
+ * cluster, this cluster keeps its own namespace of that name below {@code <stream root>/.clusters/<instance id>}.
  *
- * <p>Earlier releases wrote no binding. A cluster adopts such a namespace if it holds the ledgers of its streams. If
- * the ledgers do not decide, because there are none or only some are in this cluster, it adopts the namespace only if
- * no other cluster uses the store. Otherwise an operator has to {@linkplain #adopt decide}.
+ * <p>Earlier releases wrote no binding. A cluster adopts an unbound namespace if it holds the ledgers of the
+ * namespace's streams. The ledgers are inconclusive if there are none, or if only some are in this cluster. The cluster
+ * then adopts the namespace only if no other cluster uses the store; otherwise an operator has to
+ * {@linkplain #adopt decide}.
  *
  * <p>Thread safety: the methods may be called from any thread, and complete on the loop.
  */
@@ -69,8 +70,8 @@ public final class ClusterBinding {
     }
 
     /**
-     * Returns the paths of this cluster's namespace, which is bound on first use. Fails with Invalid if it cannot be
-     * decided which cluster an unbound namespace belongs to, and with Unavailable.
+     * Returns the paths of this cluster's namespace, which is bound on first use. Fails with Invalid if the cluster of
+     * an unbound namespace cannot be determined, and with Unavailable if the metadata store does not respond.
      */
     public Promise<NamespaceLayout> resolve() {
         return retrying(() -> owner(primary)
@@ -108,7 +109,7 @@ public final class ClusterBinding {
         if (verdict == Verdict.OURS) {
             return bind(primary).thenCompose(bound -> bound ? loop.completed(primary) : useSeparatePath());
         }
-        // Another process may have bound the namespace, and begun to use it, during the census.
+        // Another process may have bound the namespace, and started to use it, while the ledgers were examined.
         return owner(primary).thenCompose(owner -> {
             if (owner == null && verdict == Verdict.UNDECIDED) {
                 throw new StreamException.Invalid(

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Stores cursors as nodes of a {@link MetaStore}, with one parent node per stream. Safe from any thread. */
+/** Stores cursors as nodes of a {@link MetaStore}, with one parent node per stream. Thread-safe. */
 public final class CursorNodes {
     private final MetaStore store;
     private final NamespaceLayout layout;
@@ -26,15 +26,16 @@ public final class CursorNodes {
     }
 
     /**
-     * The state of a cursor's node on which a write is conditional. The node's own version is not enough, because it
-     * starts at 0 again when a cursor is deleted and created again.
+     * The version on which a write of a cursor is conditional. The version of the cursor's node is not enough, because
+     * it starts at 0 again when a cursor is deleted and created again.
      *
      * @param node the version of the cursor's node
-     * @param parent the version of its parent, which each deletion and each takeover of a cursor raises
+     * @param parent the version of the parent node, which is raised whenever a cursor of the stream is deleted or taken
+     *     over
      */
     public record Version(int node, int parent) {}
 
-    /** A cursor as it was read. */
+    /** The content and the version of a cursor's node. */
     public record Stored(CursorRecord value, Version version) {}
 
     /** Reads a cursor; completes with null if it does not exist. */
@@ -66,7 +67,7 @@ public final class CursorNodes {
                 .thenRun(() -> {});
     }
 
-    /** Changes the cursor if it still has {@code version}; completes with the new one. */
+    /** Writes a cursor with compare-and-set, and completes with its new version. */
     public Promise<Version> replace(StreamId stream, StreamName name, CursorRecord record, Version version, Loop loop) {
         List<Op> write = List.of(
                 new Op.Set(layout.cursor(stream, name), record.toByteArray(), version.node()),
@@ -115,7 +116,9 @@ public final class CursorNodes {
                 .thenApply(done -> found);
     }
 
-    /** Returns the smallest offset of the kept cursors of a stream, or {@link Long#MAX_VALUE} if it has none. */
+    /**
+     * Returns the lowest offset of the cursors that retention waits for, or {@link Long#MAX_VALUE} if there are none.
+     */
     public Promise<Long> firstUnread(StreamId stream, Loop loop) {
         return list(stream, loop)
                 .thenApply(cursors -> cursors.values().stream()

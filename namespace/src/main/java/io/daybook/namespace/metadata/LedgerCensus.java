@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
-/** Finds out whether a cluster holds the ledgers of a namespace's streams. Belongs to one loop. */
+/** Determines whether a cluster holds the ledgers of a namespace's streams. Belongs to one loop. */
 final class LedgerCensus {
     private static final String STREAM_KEY = "daybook.stream";
     private static final int PARALLELISM = 32;
@@ -34,8 +34,8 @@ final class LedgerCensus {
     /**
      * The result of a census.
      *
-     * @param held how many streams have a ledger in this cluster
-     * @param missing how many are not deleted and have segments, but no ledger in this cluster
+     * @param held the number of streams that have a ledger in this cluster
+     * @param missing the number of streams that are not deleted and have segments, but no ledger in this cluster
      */
     record Result(int held, int missing) {}
 
@@ -47,7 +47,10 @@ final class LedgerCensus {
         this.loop = loop;
     }
 
-    /** Examines all streams, or with {@code untilFirstHeld} only until one has a ledger in this cluster. */
+    /**
+     * Examines all streams. If {@code untilFirstHeld} is true, stops at the first stream that has a ledger in this
+     * cluster.
+     */
     static Promise<Result> take(
             MetaStore store, NamespaceLayout layout, LedgerClient ledgers, boolean untilFirstHeld, Loop loop) {
         LedgerCensus census = new LedgerCensus(store, layout, ledgers, loop);
@@ -70,7 +73,7 @@ final class LedgerCensus {
 
     private Promise<Void> examine(StreamId id) {
         return records.read(id, loop)
-                // Metadata that is corrupt or in a later format is no evidence for either cluster.
+                // Metadata that is corrupt or has a later format is skipped, because it does not identify a cluster.
                 .recover(StreamException.class, unreadable -> null)
                 .thenCompose(found -> found == null ? loop.completed(null) : examine(found.value()));
     }

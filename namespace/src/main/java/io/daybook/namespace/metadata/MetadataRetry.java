@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Repeats metadata operations of a namespace while the store is unavailable or another process wins a race. */
+/** Retries metadata operations of a namespace while the store is unavailable or another process wins a race. */
 final class MetadataRetry {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration BACKOFF = Duration.ofMillis(100);
@@ -23,8 +23,8 @@ final class MetadataRetry {
     /**
      * Runs {@code attempt} until it succeeds, fails with a {@link StreamException}, or times out.
      *
-     * @param what completes the sentence "cannot …"
-     * @param outcome the outcome of the Unavailable failure that reports a timeout or a refusal by the store
+     * @param action describes the operation in the error message, after the word "cannot"
+     * @param outcome the outcome to report with Unavailable, after a timeout or if the store rejects this client
      */
     static <T extends @Nullable Object> Promise<T> run(
             Loop loop, String what, Outcome outcome, Supplier<? extends CompletionStage<T>> attempt) {

@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Applies one change at most once, however often it is retried or duplicated.
+ * Ensures that one change of a stream is applied at most once, even if the request is retried or duplicated.
  *
- * <p>The <i>version of a name</i> is the data version of the bucket node that holds the name. A change is written on
- * the condition that this version is unchanged, and whatever could make the change applicable again raises it. So a
- * duplicate cannot repeat a rename after a rename back, or a create after a delete. Names share buckets, so a version
- * can also change for an unrelated reason.
+ * <p>The <i>version of a name</i> is the data version of the bucket node that holds the name. A change is written with
+ * compare-and-set on this version, and every operation that could make the change applicable again raises the version.
+ * A late duplicate therefore cannot repeat a rename after the stream was renamed back, or a create after a delete.
+ * Names share buckets, so the version can also change because of an unrelated stream.
  *
  * <p>Thread safety: belongs to one loop.
  */
@@ -53,7 +53,7 @@ final class NameGuard {
         return store.getLinearizable(bucket, loop).thenAccept(node -> version = node == null ? 0 : node.version());
     }
 
-    /** Whether the response to an earlier write was lost, so that the write may have been applied. */
+    /** Returns whether the response to an earlier write was lost, so that the write may have been applied. */
     boolean inDoubt() {
         return inDoubt;
     }
@@ -63,7 +63,9 @@ final class NameGuard {
         return write(new Op.Set(bucket, EMPTY, version), operations);
     }
 
-    /** Writes {@code operations} without raising the version, for a change that only a raising change can undo. */
+    /**
+     * Writes {@code operations} without raising the version. This is safe if every change that can undo them raises it.
+     */
     Promise<Void> write(List<Op> operations) {
         return write(new Op.CheckVersion(bucket, version), operations);
     }

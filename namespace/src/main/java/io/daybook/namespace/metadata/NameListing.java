@@ -45,7 +45,10 @@ public final class NameListing {
         this.loop = loop;
     }
 
-    /** Lists the first {@code most} names that start with {@code prefix} and sort after {@code after}. */
+    /**
+     * Lists the first {@code limit} names that start with {@code prefix} and sort after {@code after}. Fails with
+     * Unavailable if the metadata store does not respond.
+     */
     public Promise<List<String>> page(String prefix, String after, int most) {
         return read(after.isEmpty() ? EMPTY : cached).thenApply(snapshot -> {
             List<String> page = cut(snapshot.sortedNames(), prefix, after, most);
@@ -121,7 +124,7 @@ public final class NameListing {
         return List.copyOf(names.subList(index, end));
     }
 
-    /** Tells of changes: {@code changed} is called soon after names came or went, and perhaps without that. */
+    /** Calls {@code changed} soon after names have been added or removed. Spurious calls are possible. */
     public MetaStore.Watch watch(Runnable changed) {
         List<MetaStore.Watch> watches = new ArrayList<>();
         for (int bucket = 0; bucket < 256; bucket++) {

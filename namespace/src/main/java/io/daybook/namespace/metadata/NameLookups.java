@@ -57,8 +57,8 @@ final class NameLookups {
                             }
                         },
                         failure -> {
-                            // The read has been retried until its timeout, so later callers need not wait as long
-                            // again.
+                            // The read has already been retried until its timeout, so the callers of the next read fail
+                            // too instead of waiting for another timeout.
                             waiting.remove(name.value());
                             callers.forEach(caller -> caller.completeExceptionally(failure));
                             next.forEach(caller -> caller.completeExceptionally(failure));

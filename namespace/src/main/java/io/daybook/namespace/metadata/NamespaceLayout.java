@@ -5,9 +5,9 @@ import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamId;
 
 /**
- * Every path of one namespace.
+ * The paths of a namespace's nodes in the metadata store, as described in docs/formats/stream-metadata.md.
  *
- * @param root path of the namespace, such as {@code /daybook/default}
+ * @param root the path of the namespace, such as {@code /daybook/default}
  */
 public record NamespaceLayout(String root) {
 
@@ -16,7 +16,7 @@ public record NamespaceLayout(String root) {
                 root.startsWith("/") && isPath(root.substring(1)), "'%s' is not a path such as /daybook/default", root);
     }
 
-    /** Whether the metadata store takes these names, with a slash between them. */
+    /** Returns whether {@code names} is a sequence of valid ZooKeeper node names, separated by slashes. */
     private static boolean isPath(String names) {
         for (String name : names.split("/", -1)) {
             if (name.isEmpty() || name.equals(".") || name.equals("..")) {
@@ -27,7 +27,7 @@ public record NamespaceLayout(String root) {
                 .noneMatch(c -> Character.isISOControl(c) || c >= '\uD800' && c <= '\uF8FF' || c >= '\uFFF0');
     }
 
-    /** Root and namespace as given to commands. */
+    /** Returns the layout of the namespace with the given name below {@code streamRoot}. */
     public static NamespaceLayout of(String streamRoot, String namespace) {
         checkName(namespace);
         return new NamespaceLayout(streamRoot + "/" + namespace);
@@ -37,7 +37,7 @@ public record NamespaceLayout(String root) {
     public static void checkName(String namespace) {
         Check.argument(
                 !namespace.isEmpty() && namespace.indexOf('/') < 0 && !namespace.startsWith("."),
-                "'%s' is not the name of a namespace",
+                "'%s' is not a valid namespace name",
                 namespace);
     }
 
@@ -45,7 +45,7 @@ public record NamespaceLayout(String root) {
         return root + "/config";
     }
 
-    /** Who may do what through proxies. */
+    /** Returns the node with the access rules that proxies enforce. */
     public String access() {
         return root + "/access";
     }
@@ -63,14 +63,15 @@ public record NamespaceLayout(String root) {
     }
 
     String streamBucket(StreamId id) {
-        return streams() + "/" + id.toString().substring(14); // the low byte
+        // The last two hexadecimal digits are the low byte of the id.
+        return streams() + "/" + id.toString().substring(14);
     }
 
     public String stream(StreamId id) {
         return streamBucket(id) + "/" + id;
     }
 
-    /** Old segments of a stream: page {@code n} of its record. */
+    /** Returns the node of page {@code n}, which holds old segments of a stream. */
     String page(StreamId id, int n) {
         return stream(id) + "/p" + n;
     }
@@ -79,7 +80,7 @@ public record NamespaceLayout(String root) {
         return root + "/streams";
     }
 
-    /** The cursors of a stream are the children of this node. */
+    /** Returns the parent node of a stream's cursors. */
     public String cursors(StreamId id) {
         return root + "/cursors/" + id.toString().substring(14) + "/" + id;
     }
@@ -88,17 +89,17 @@ public record NamespaceLayout(String root) {
         return cursors(id) + "/" + cursor.escaped();
     }
 
-    /** Holds the instance id of the cluster that the namespace belongs to. */
+    /** Returns the node with the instance id of the cluster that the namespace belongs to. */
     public String cluster() {
         return root + "/cluster";
     }
 
-    /** Ephemeral: the janitor at work. */
+    /** Returns the ephemeral node of the elected janitor. */
     public String leader() {
         return root + "/leader";
     }
 
-    /** The children of this node are the ids of truncated streams whose space has not been freed yet. */
+    /** Returns the truncation queue, whose children are the ids of streams with space to free. */
     public String truncated() {
         return root + "/truncated";
     }

@@ -33,11 +33,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates, finds, renames, configures and deletes streams. A name and the metadata of its stream change in one
- * transaction. Changes address the stream by id, and a {@link NameGuard} keeps a retry from applying them twice.
+ * transaction. Changes address the stream by id, and a {@link NameGuard} prevents a retry from applying them twice.
  *
- * <p>All operations fail with Unavailable if the metadata store does not respond in time. A {@code nameVersion} is the
- * version that the name must have for the change to be applied; if it has another, the operation fails with
- * ConditionFailed.
+ * <p>All operations fail with Unavailable if the metadata store does not respond in time. If a {@code nameVersion} is
+ * given and the name has a different version, the operation fails with ConditionFailed.
  *
  * <p>Thread safety: belongs to one loop.
  */
@@ -61,12 +60,12 @@ public final class StreamDirectory {
         this.lookups = new NameLookups(name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
     }
 
-    /** Returns the id of the stream that has this name at some moment after the call, or null. */
+    /** Resolves a name with a linearizable read. Completes with the id of the stream, or with null if there is none. */
     public Promise<@Nullable StreamId> find(StreamName name) {
         return lookups.find(name);
     }
 
-    /** Returns the current metadata of a stream. Fails with Deleted. */
+    /** Returns the current metadata of a stream. Fails with Deleted if the stream does not exist. */
     public Promise<StreamMetadata> metadata(StreamId id) {
         return read("read the metadata of stream " + id, () -> readLive(id).thenApply(Versioned::value));
     }
@@ -98,15 +97,15 @@ public final class StreamDirectory {
                         .thenRun(() -> {}));
     }
 
-    /** Creates a stream. Fails with AlreadyExists. */
+    /** Creates a stream. Fails with AlreadyExists if the name is in use. */
     public Promise<StreamId> create(StreamName name, StreamConfig config, OptionalLong nameVersion) {
         return change(
                 "create stream '%s'".formatted(name), new Creation(name, config, guard(name, nameVersion))::attempt);
     }
 
     /**
-     * Frees the name and marks the stream as deleted, after which its owner can no longer change it. Succeeds also if
-     * the stream is marked already. Fails with NotFound if it has another name or has been purged.
+     * Frees the name and marks the stream as deleted, after which its owner can no longer change it. Also succeeds if
+     * the stream is already marked. Fails with NotFound if the stream has another name or has been purged.
      *
      * @return a promise of the marked metadata
      */
@@ -144,7 +143,10 @@ public final class StreamDirectory {
         return store.multi(all, loop).thenApply(done -> marked);
     }
 
-    /** Renames a stream. Succeeds also if it is called {@code next} already. Fails with NotFound, AlreadyExists. */
+    /**
+     * Renames a stream. Also succeeds if the stream already has the new name. Fails with NotFound if it has neither
+     * name, and with AlreadyExists if another stream has the new name.
+     */
     public Promise<Void> rename(StreamName name, StreamId id, StreamName next, OptionalLong nameVersion) {
         NameGuard guard = guard(name, nameVersion);
         return change(
@@ -300,7 +302,7 @@ public final class StreamDirectory {
         }
     }
 
-    /** The attempts to create one stream. */
+    /** The creation of one stream, with the state that its retries share. */
     private final class Creation {
         private final StreamName name;
         private final StreamConfig config;
@@ -313,7 +315,10 @@ public final class StreamDirectory {
             this.guard = guard;
         }
 
-        /** After a lost response the id decides, not the name: the stream may have been renamed or deleted since. */
+        /**
+         * Makes one attempt. After a lost response, it checks whether the id exists rather than the name, because the
+         * stream may have been renamed or deleted since.
+         */
         Promise<StreamId> attempt() {
             return guard.read()
                     .thenCompose(read -> guard.inDoubt() ? exists() : loop.completed(false))

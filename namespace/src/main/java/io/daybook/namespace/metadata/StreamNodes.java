@@ -22,9 +22,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Stream records as nodes of a {@link MetaStore}, with pages of old segments below them that come and go in the same transaction. Safe from any thread. */
+/**
+ * Stores the metadata of each stream in a node of a {@link MetaStore}. Old segments are moved to child nodes, called
+ * pages, which are created and deleted in the same transaction as the write of the stream's node.
+ *
+ * <p>Thread safety: all methods may be called from any thread.
+ */
 public final class StreamNodes implements StreamMetadataStore {
-    /** So many segments stand in a record before the older half of them goes to a page. */
+    /** The default number of segments that a stream's node lists before the older half moves to a page. */
     public static final int SEGMENTS_MAX = 256;
 
     private static final int NO_VERSION = -1;
@@ -51,7 +56,7 @@ public final class StreamNodes implements StreamMetadataStore {
         this(store, layout, SEGMENTS_MAX);
     }
 
-    /** @param segmentsMax takes the place of {@link #SEGMENTS_MAX} */
+    /** Creates a store that uses {@code segmentsMax} instead of {@link #SEGMENTS_MAX}. */
     public StreamNodes(MetaStore store, NamespaceLayout layout, int segmentsMax) {
         this.store = store;
         this.layout = layout;
@@ -93,7 +98,10 @@ public final class StreamNodes implements StreamMetadataStore {
                 store.multi(all, loop).thenApply(done -> new Versioned<>(written.metadata(), expectedVersion + 1)));
     }
 
-    /** What {@link #replace} does, as a part of a larger transaction. Throws LimitExceeded. */
+    /**
+     * Returns the operations of {@link #replace}, for use in a larger transaction. Throws LimitExceeded if the metadata
+     * is too large.
+     */
     List<Op> writing(StreamMetadata next, int expectedVersion) {
         return writing(StreamMetadataFormat.write(next, segmentsMax), expectedVersion);
     }
@@ -104,7 +112,9 @@ public final class StreamNodes implements StreamMetadataStore {
         all.add(new Op.Set(
                 layout.stream(stream),
                 written.record(),
-                expectedVersion)); // first: its refusal explains that of the others
+                // The compare-and-set comes first, so that a conflict is reported as BAD_VERSION and not as a failure
+                // on a page.
+                expectedVersion));
         written.made().forEach((n, page) -> all.add(new Op.Create(layout.page(stream, n), page, Mode.PERSISTENT)));
         written.removed().forEach(n -> all.add(new Op.Delete(layout.page(stream, n), MetaStore.ANY_VERSION)));
         return all;

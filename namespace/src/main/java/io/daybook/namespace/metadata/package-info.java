@@ -1,8 +1,12 @@
 /**
- * Stream records, names and their nodes over the {@code MetaStore} seam. Layout: docs/formats/stream-metadata.md.
+ * Stores the names, metadata and cursors of streams in a {@code MetaStore}, in the layout described in
+ * docs/formats/stream-metadata.md.
  *
- * <p>Read {@link io.daybook.namespace.metadata.NamespaceLayout} (every path), {@link io.daybook.namespace.metadata.StreamNodes} (records), {@link
- * io.daybook.namespace.metadata.StreamDirectory} (names: create, find, list, delete). Nothing here owns a thread or knows ledgers.
+ * <p>{@link io.daybook.namespace.metadata.NamespaceLayout} defines the paths,
+ * {@link io.daybook.namespace.metadata.StreamNodes} reads and writes stream metadata, and
+ * {@link io.daybook.namespace.metadata.StreamDirectory} creates, finds, renames and deletes streams.
+ * {@link io.daybook.namespace.metadata.ClusterBinding} ties a namespace to its cluster. No class in this package starts
+ * a thread.
  */
 @NullMarked
 package io.daybook.namespace.metadata;

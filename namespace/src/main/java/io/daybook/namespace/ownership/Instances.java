@@ -31,10 +31,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This process among those that may own streams: keeps its own node for as long as it lives, also over the end of a session, and looks for the nodes of
- * others.
+ * The registry of the processes that can own streams, called instances. Registers this process with an ephemeral node,
+ * creates that node again after a session expiry, and checks the nodes of other processes.
  *
- * <p><b>Threads.</b> {@link Ownership}'s methods and {@link #opened} are safe from any thread; the rest belongs to the loop given.
+ * <p>Thread safety: the methods of {@link Ownership}, {@link #opened}, {@link #newHolderId}, {@link #register} and
+ * {@link #close} may be called from any thread. All other state belongs to the loop.
  */
 public final class Instances implements Ownership {
     private static final Logger LOG = LoggerFactory.getLogger(Instances.class);
@@ -48,7 +49,8 @@ public final class Instances implements Ownership {
     private final String instanceId;
     private final String address;
     private final String adminAddress;
-    private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>(); // open here
+    // The writers that are open in this process.
+    private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>();
 
     private final AtomicLong holderIds = new AtomicLong();
 
@@ -56,12 +58,14 @@ public final class Instances implements Ownership {
 
     private boolean closed;
 
-    /** A new instance with a random id. */
-    public Instances(MetaStore store, NamespaceLayout layout, Entropy entropy, Loop loop, String address) {
-        this(store, layout, entropy, loop, address, "");
-    }
+    
 
-    /** As the other; operators are answered at {@code adminAddress}, a host and a port. */
+    /**
+     * Creates an instance with a random id, which is not registered yet.
+     *
+     * @param address identifies this process to other clients and to operators
+     * @param adminAddress the {@code host:port} of this process's admin server, or the empty string
+     */
     public Instances(
             MetaStore store, NamespaceLayout layout, Entropy entropy, Loop loop, String address, String adminAddress) {
         this.store = store;
@@ -72,7 +76,10 @@ public final class Instances implements Ownership {
         this.adminAddress = adminAddress;
     }
 
-    /** Makes the node and keeps it; completes once it is there. Fails with Unavailable after {@code patience}. */
+    /**
+     * Creates this process's node, and keeps it until {@link #close}. Fails with Unavailable if the node cannot be
+     * created within {@code timeout}.
+     */
     public Promise<Void> register(Duration patience) {
         return Async.on(loop, () -> {
             session = store.watchSession(this::onSession, loop);
@@ -108,7 +115,7 @@ public final class Instances implements Ownership {
         return "%s (%s/%d)".formatted(address, instanceId, holderIds.incrementAndGet());
     }
 
-    /** Notes a writer that is open in this process. */
+    /** Records that this process has an open writer for a stream, until that writer is closed. */
     public void opened(StreamWriter writer) {
         writers.put(writer.stream(), writer);
         writer.closed().whenComplete((done, failure) -> writers.remove(writer.stream(), writer));
@@ -129,7 +136,7 @@ public final class Instances implements Ownership {
         return store.watch(layout.instance(owner.instanceId()), changed, caller);
     }
 
-    /** The addresses of all that live now, sorted. */
+    /** Returns the sorted addresses of all registered processes. */
     public CompletableFuture<List<String>> addresses() {
         return store.children(layout.instances(), loop)
                 .thenCompose(ids -> Async.map(
@@ -150,11 +157,13 @@ public final class Instances implements Ownership {
         try {
             return InstanceRecord.parseFrom(node.data()).getAddress();
         } catch (InvalidProtocolBufferException e) {
-            throw new StreamException.Corrupt("the node of a process cannot be read", e);
+            throw new StreamException.Corrupt("cannot parse the registration node of a process", e);
         }
     }
 
-    /** Takes the node away; completes when it is gone, or cannot be removed and will go with the session. */
+    /**
+     * Deletes this process's node. Also succeeds if the deletion fails, because the node then expires with the session.
+     */
     public Promise<Void> close() {
         return Async.on(loop, () -> {
             closed = true;

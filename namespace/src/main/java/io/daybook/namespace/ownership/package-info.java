@@ -1,7 +1,8 @@
 /**
- * Which processes live: each shows itself as an ephemeral node, and is looked for by that node. Only liveness, never safety, depends on it.
+ * Tracks which processes are alive. {@link io.daybook.namespace.ownership.Instances} registers each process with an
+ * ephemeral node, whose format is described in docs/formats/stream-metadata.md.
  *
- * <p>Read {@link io.daybook.namespace.ownership.Instances}. Format: docs/formats/stream-metadata.md.
+ * <p>The registry only decides whether a process should try to take over a stream. Safety never depends on it.
  */
 @NullMarked
 package io.daybook.namespace.ownership;

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * Recovers the open segments of dead writers, so that their last records become readable and can expire.
  *
  * <p>A live writer can lose its metadata session for a while, and keeps appending meanwhile. An owner therefore counts
- * as dead only if, at two checks {@link JanitorConfig#ownerAbsence} apart, it has no session and the tail is the same.
+ * as dead only if two checks, {@link JanitorConfig#ownerAbsence} apart, both find no session and the same tail offset.
  *
  * <p>Thread safety: belongs to one loop.
  */
@@ -36,7 +36,12 @@ final class AbandonedSegments {
     private static final Duration TAIL_TIMEOUT = Duration.ofSeconds(1);
     private static final int SUSPECTS_MAX = 100_000;
 
-    /** @param janitorSession changes after an outage of the metadata store, which may have hit the owner too */
+    /**
+     * The result of one check of an owner without a session.
+     *
+     * @param janitorSession the janitor's own session id. A change restarts the wait, because it indicates an outage of
+     *     the metadata store, which may have affected the owner too.
+     */
     private record Observation(long epoch, long tail, long janitorSession) {}
 
     private record Suspicion(Observation first, Deadline confirmation) {}
@@ -64,7 +69,7 @@ final class AbandonedSegments {
         this.loop = loop;
     }
 
-    /** Returns the streams that are due for their second check. */
+    /** Returns the streams whose owner had no session at the first check, and that are due for the second check. */
     List<StreamId> dueSuspects() {
         return suspects.entrySet().stream()
                 .filter(suspect -> suspect.getValue().confirmation().expired(clock))
@@ -101,7 +106,10 @@ final class AbandonedSegments {
                         }));
     }
 
-    /** Most owners are alive, and a local read shows that. Only their absence needs a linearizable one. */
+    /**
+     * Returns whether the owner has a session. A plain read can prove that it has; only a negative result needs a
+     * linearizable read.
+     */
     private Promise<Boolean> hasSession(StreamOwner owner) {
         String path = layout.instance(owner.instanceId());
         return store.get(path, loop)
@@ -130,7 +138,7 @@ final class AbandonedSegments {
                 .thenCompose(ending -> records.change(ending, deadline(), () -> true))
                 .thenApply(recovered -> {
                     LOG.info(
-                            "recovered the open segment of stream {}, whose writer is gone stream={}",
+                            "recovered the open segment of stream {}, whose writer is dead stream={}",
                             stream.name(),
                             stream.id());
                     return recovered;

@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
  * owns it, purges deleted streams, and deletes orphaned ledgers if an audit is due. A failure for one stream is logged
  * and does not affect the others; the next round tries again.
  *
- * <p>A round over many streams takes minutes. Truncated streams, and those whose writer seems dead, are therefore also
- * maintained by a second, frequent task.
+ * <p>A round over many streams takes minutes. A second, frequent task therefore maintains only the streams in the
+ * {@link TruncationQueue} and those whose writer seems dead.
  *
- * <p>Several processes may run a janitor. Only the one that holds the ephemeral leader node starts rounds. This merely
- * avoids duplicate work: concurrent rounds are safe.
+ * <p>Several processes may run a janitor, but only the winner of a {@link LeaderElection} starts any work. The election
+ * merely avoids duplicate work: concurrent rounds are safe.
  *
  * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state belongs to the loop.
  */
@@ -92,7 +92,7 @@ public final class Janitor implements AutoCloseable {
                 store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
     }
 
-    /** Starts running rounds whenever this process is the leader. */
+    /** Joins the election, and runs rounds whenever this process is the leader. */
     public void start() {
         election.start();
         rounds.start(Duration.ZERO);
@@ -106,7 +106,7 @@ public final class Janitor implements AutoCloseable {
         urgentWork.close();
         upkeep.clock().close();
         election.close()
-                .onComplete(done -> {}, failure -> LOG.debug("the leader node will expire with its session", failure));
+                .onComplete(done -> {}, failure -> LOG.debug("cannot delete the leader node; it will expire with its session", failure));
     }
 
     private void onLeadershipChange(boolean elected) {
@@ -203,7 +203,10 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(purged -> purged ? deleteMetadata(stream) : loop.completed(null));
     }
 
-    /** The deleting process and the metadata store each dated the node. The later time cannot shorten the delay. */
+    /**
+     * Returns when a stream was deleted. The trash node has one time from the deleting process and one from the
+     * metadata store. Using the later one ensures that a slow clock cannot shorten the deletion delay.
+     */
     private long deletionTimeMillis(StreamId stream, Node trash) {
         try {
             return Math.max(TrashRecord.parseFrom(trash.data()).getDeletedMs(), trash.createdMillis());

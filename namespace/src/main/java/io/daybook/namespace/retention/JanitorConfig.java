@@ -7,14 +7,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The timing of the janitor.
+ * The timing of the janitor. The last three durations must be the same as those of the namespace's writers.
  *
  * @param interval the time from the end of one round to the start of the next
  * @param auditInterval the minimum time between two audits for orphaned ledgers
  * @param ownerAbsence how long the owner of a stream must be without a session before its segment is recovered
  * @param readGrace the deletion delay of ledgers that their writer closed
  * @param fencedDeleteDelay the deletion delay of ledgers whose writer was fenced
- * @param ownerLease how long a fenced writer may still believe that it owns its stream
+ * @param ownerLease how long a fenced writer may still act as the owner of its stream
  */
 public record JanitorConfig(
         Duration interval,

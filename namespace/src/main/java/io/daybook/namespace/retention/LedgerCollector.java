@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the garbage ledgers of streams, and the ledgers of deleted streams, after their deletion delay.
  *
- * <p>A bookie forgets the fence of a deleted ledger. A ledger whose writer was fenced, and did not close it, is
- * therefore deleted only after this process has seen it as garbage for two owner leases. By then no previous owner can
- * still believe that it owns the stream.
+ * <p>A bookie drops the fence of a ledger when the ledger is deleted. A ledger whose writer was fenced, and did not
+ * close it, is therefore deleted only after this process has seen it as garbage for two owner leases. By then the lease
+ * of every previous owner has expired.
  *
  * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
  */
@@ -93,7 +93,7 @@ final class LedgerCollector {
                         .noneMatch(segment -> segment.ledger().equals(ledger));
     }
 
-    /** Completes with the number of {@code deleted} ledgers. */
+    /** Removes deleted ledgers from the garbage list, and completes with their number. */
     private Promise<Integer> removeFromMetadata(StreamRecords records, Set<LedgerId> deleted) {
         deleted.forEach(firstSeenNanos::remove);
         return records.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
@@ -132,8 +132,8 @@ final class LedgerCollector {
                             .thenApply(deleted -> due.size() == all.size() && deleted.containsAll(left)))
                     .thenApply(purged -> {
                         if (purged) {
-                            // Not earlier: the metadata still lists deleted ledgers, which must stay due until the last
-                            // one is.
+                            // The times are dropped only now. The metadata still lists the deleted ledgers, so they
+                            // must stay due until the last one has been deleted.
                             due.forEach(firstSeenNanos::remove);
                         }
                         return purged;
@@ -141,7 +141,7 @@ final class LedgerCollector {
         });
     }
 
-    /** A deleted stream keeps listing the ledgers that earlier rounds have deleted and logged. */
+    /** Filters out the ledgers that earlier rounds have deleted and logged, which a deleted stream still lists. */
     private Promise<List<LedgerId>> existing(List<LedgerId> listed) {
         List<LedgerId> existing = new ArrayList<>();
         return Async.forEach(
@@ -194,9 +194,9 @@ final class LedgerCollector {
     // ---- deletion delays
 
     /**
-     * Returns whether a ledger may be deleted. It is due once this process has seen it for the deletion delay, or at
-     * the time stored with it if that is from a checked clock. A fenced ledger must also have been seen for two owner
-     * leases.
+     * Returns whether a ledger may be deleted. A ledger is due when this process has seen it as garbage for the
+     * deletion delay, or when its stored deletion time has passed and that time came from a checked clock. A fenced
+     * ledger must in addition have been seen for two owner leases.
      */
     private boolean isDue(GarbageLedger garbage, boolean checkedTime) {
         Duration age = timeSinceFirstSeen(garbage.ledger());
@@ -211,7 +211,10 @@ final class LedgerCollector {
         return closedByWriter ? settings.readGrace() : settings.fencedDeleteDelay();
     }
 
-    /** Starts tracking a new ledger. While the table is full, the ledger's time stays at zero. */
+    /**
+     * Returns how long a ledger has been tracked, and starts to track a new one. While the table is full, new ledgers
+     * are not tracked and the result for them is zero.
+     */
     private Duration timeSinceFirstSeen(LedgerId ledger) {
         long now = loop.clock().nanos();
         Long firstSeen = firstSeenNanos.get(ledger);

@@ -65,7 +65,10 @@ public final class RecordDeletion {
         this.queue = new TruncationQueue(store, layout, loop);
     }
 
-    /** Truncates a stream to {@code offset}, which must not be beyond the tail. The clock must be ready. */
+    /**
+     * Truncates a stream to {@code offset}, which must not be beyond the tail, and adds it to the
+     * {@link TruncationQueue} in the same transaction. The clock must be ready.
+     */
     public Promise<Void> truncate(StreamId stream, long offset) {
         StreamRecords records = new StreamRecords(
                 streams, stream, (next, version) -> queue.writeAndEnqueue(streams, next, version), loop);
@@ -76,12 +79,13 @@ public final class RecordDeletion {
     }
 
     /**
-     * Checks a truncation by time against wrong clocks. Fails with Invalid if the caller's clock is ahead, because the
-     * caller has probably computed {@code beforeMillis} from it. The clock must be ready.
+     * Protects a truncation by time against wrong clocks. Fails with Invalid if the caller's clock is ahead, because
+     * the caller has probably computed {@code beforeMillis} from it. The clock must be ready.
      *
      * @param offset the first offset whose timestamp is at least {@code beforeMillis}
      * @param callerAheadMillis how far the caller's clock is ahead of the cluster's
-     * @return a promise of {@code offset}, or of a lower one if the timestamps of newer records are too old
+     * @return a promise of {@code offset}, or of a lower offset if some records before it are newer than their
+     *     timestamps
      */
     public Promise<Long> checkTime(StreamId stream, long beforeMillis, long offset, long callerAheadMillis) {
         return Async.on(loop, () -> new StreamRecords(streams, stream, loop).read(deadline()))
@@ -89,8 +93,8 @@ public final class RecordDeletion {
     }
 
     /**
-     * Gives up a segment, as {@link UpkeepMutations#forceClose} describes, and fences its writer if the segment was open.
-     * The clock must be ready.
+     * Marks a segment as lost, as {@link UpkeepMutations#forceClose} describes, and fences its writer if the segment
+     * was open. The clock must be ready.
      */
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamRecords records = new StreamRecords(streams, stream, loop);
@@ -110,9 +114,9 @@ public final class RecordDeletion {
     }
 
     /**
-     * Without a fence, a live writer would acknowledge appends to the lost segment until it next renews its lease.
-     * The recovery usually fails, because force-close is meant for segments whose bookies are gone. The bookies that are
-     * still reachable are fenced all the same.
+     * Fences the ledger of a force-closed segment. Without a fence, a live writer would acknowledge appends to the lost
+     * segment until it next renews its lease. Fencing is part of a ledger recovery, which usually fails here, because
+     * force-close is meant for segments whose bookies are gone. The reachable bookies are fenced even so.
      */
     private Promise<Void> fence(StreamId stream, SegmentInfo segment) {
         CompletableFuture<Void> recovered = SegmentLedgers.takeOver(

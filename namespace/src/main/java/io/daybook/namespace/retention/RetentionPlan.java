@@ -10,22 +10,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the retention of a stream allows to be deleted. A pure function of the metadata, the time and the cursors.
+ * The records of a stream that its retention policy allows to be deleted. The plan is a pure function of the metadata,
+ * the time and the cursors.
  *
- * @param head the offset after the leading segments that are expired or not needed to fill the size limit
+ * @param head the new head: the offset after the oldest segments that have expired or that lie outside the size limit
  * @param reason the limits that moved the head, for the log
- * @param oversized the oldest remaining segment, if it exceeds the size limit by too much
+ * @param oversized the oldest remaining segment if it should be rewritten to meet the size limit, otherwise null
  */
 record RetentionPlan(long head, String reason, @Nullable Oversized oversized) {
     private static final long EXCESS_BYTES_MIN = 256 << 10;
 
-    /** A segment of which only the newest {@code keepBytes} are needed, and which wastes more than it may. */
+    /**
+     * A segment that takes the stream too far above its size limit.
+     *
+     * @param keepBytes how many of the segment's newest bytes are within the limit
+     * @param excessBytesMax how far the stream may exceed the limit before the segment is rewritten
+     */
     record Oversized(SegmentInfo segment, long keepBytes, long excessBytesMax) {}
 
     /**
      * Plans the retention of a stream.
      *
-     * @param nowMillis a time that has certainly passed
+     * @param nowMillis a lower bound of the current time
      * @param firstUnread the lowest offset of the cursors that retention waits for
      */
     static RetentionPlan of(StreamMetadata stream, long nowMillis, long firstUnread) {

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out when the records of segments were really appended, given that their stored times may come from a wrong
- * clock. The evidence is the creation time of a segment's ledger by the clock of the metadata store.
+ * Estimates when the records of segments were appended, given that their stored times may come from a wrong clock. The
+ * reference is the creation time of a segment's ledger on the clock of the metadata store.
  *
  * <p>Thread safety: belongs to one loop.
  */
@@ -36,7 +36,10 @@ final class SegmentTimes {
         this.loop = loop;
     }
 
-    /** Completes with a time of the last append, by segment number, for ended segments with none or a future one. */
+    /**
+     * Estimates {@link SegmentInfo#appendedByMillis} for the ended segments in which it is missing or lies in the
+     * future. Completes with the estimates by segment number.
+     */
     Promise<Map<Long, Long>> corrections(StreamMetadata stream) {
         long now = clock.latestMillis();
         List<SegmentInfo> undated = stream.segments().stream()
@@ -54,14 +57,18 @@ final class SegmentTimes {
                 .thenApply(done -> times);
     }
 
-    /** The segment has ended, so {@code nowMillis} is always a safe result. */
+    /**
+     * Returns an upper bound of the time of a segment's last append. The segment has ended, so {@code nowMillis} is
+     * always a safe result. The writer's times are corrected by the lag of its clock behind the ledger's creation time.
+     */
     static long appendedBy(SegmentInfo segment, @Nullable Long ledgerCreatedMillis, long nowMillis) {
         if (segment.appendedByMillis() != 0 || ledgerCreatedMillis == null) {
             return nowMillis;
         }
         long lag = Math.max(0, ledgerCreatedMillis - segment.createdMillis());
         long lastKnown = Math.max(segment.createdMillis() + lag, segment.maxTimestamp());
-        // A recovering process has its own clock, to which the writer's lag does not apply.
+        // The close time of a recovered segment comes from the clock of another process, so the writer's lag does not
+        // apply.
         long closed = segment.closedByRecovery()
                 ? Math.max(segment.closedMillis(), segment.maxTimestamp() + lag)
                 : segment.closedMillis() + lag;
@@ -71,7 +78,7 @@ final class SegmentTimes {
 
     /**
      * Limits a truncation by time. Completes with {@code offset}, or with the start of an earlier segment that was
-     * created after {@code beforeMillis} and so has no older records, whatever their timestamps say.
+     * created after {@code beforeMillis}. Such a segment cannot contain older records, regardless of their timestamps.
      */
     Promise<Long> limitToOlder(StreamMetadata stream, long offset, long beforeMillis) {
         List<SegmentInfo> affected = stream.segments().stream()
@@ -92,7 +99,9 @@ final class SegmentTimes {
                 .thenApply(done -> limit.get());
     }
 
-    /** A creation time in the future is wrong, and proves nothing. */
+    /**
+     * Returns whether a creation time is clearly after {@code millis}. A time in the future is wrong, and is ignored.
+     */
     private boolean isAfter(long createdMillis, long millis) {
         return createdMillis - TOLERANCE_MILLIS > millis && createdMillis <= clock.latestMillis() + FUTURE_MILLIS;
     }

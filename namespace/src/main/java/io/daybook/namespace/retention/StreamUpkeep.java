@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains individual streams, in this order: recovers the open segment of a dead writer, truncates what retention no
- * longer keeps, rewrites a segment that cannot be removed as a whole, and deletes garbage ledgers. A step that fails is
- * logged and does not prevent the later ones.
+ * Maintains individual streams, in this order: recovers the open segment of a dead writer, truncates the records that
+ * retention no longer keeps, rewrites a segment that cannot be removed as a whole, and deletes garbage ledgers. A step
+ * that fails is logged and does not prevent the later ones.
  *
  * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
  */
@@ -45,7 +45,7 @@ final class StreamUpkeep {
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final int INDIVISIBLE_SEGMENTS_MAX = 10_000;
 
-    /** A rewrite adds garbage, so it waits while a stream has this much. */
+    /** A rewrite adds garbage ledgers, so it is postponed if the stream would then have more than this number. */
     private static final int GARBAGE_BACKLOG = 1_000;
 
     private final StreamMetadataStore store;
@@ -62,7 +62,9 @@ final class StreamUpkeep {
     /** The streams that are being maintained. A second run would cancel the rewrite of the first. */
     private final Set<StreamId> running = new LinkedHashSet<>();
 
-    /** Oversized segments whose batches are too large for a rewrite to free enough. */
+    /**
+     * The oversized segments whose batches are too large for a rewrite to free enough space. They are not tried again.
+     */
     private final Cache<Oversized, Boolean> indivisible =
             Caches.builder().maximumSize(INDIVISIBLE_SEGMENTS_MAX).build();
 
@@ -123,7 +125,7 @@ final class StreamUpkeep {
         return abandoned.dueSuspects();
     }
 
-    /** As {@link LedgerCollector#purgeLedgers}. */
+    /** Deletes the ledgers of a deleted stream that are due; see {@link LedgerCollector#purgeLedgers}. */
     Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
         return collector.purgeLedgers(stream, deletedMillis);
     }
@@ -131,7 +133,7 @@ final class StreamUpkeep {
     private Promise<Boolean> runSteps(StreamRecords records, StreamMetadata stream) {
         return attempt("recover the open segment", records, stream, abandoned::recover)
                 .thenCompose(latest -> attempt("cancel an interrupted rewrite", records, latest, this::cancelRewrite))
-                .thenCompose(latest -> attempt("date the segments", records, latest, this::dateSegments))
+                .thenCompose(latest -> attempt("set the append times of the segments", records, latest, this::dateSegments))
                 .thenCompose(latest -> attempt("apply the retention", records, latest, this::applyRetention))
                 .thenCompose(latest -> attempt("free the last truncated segment", records, latest, this::freeTruncated))
                 .thenCompose(latest -> collector
@@ -172,8 +174,8 @@ final class StreamUpkeep {
     }
 
     /**
-     * Truncates even if the head does not move: segments before it may have ended since the last truncation, or may
-     * have been too many for one update.
+     * Applies the retention policy. The truncation runs even if the head does not move, because segments before the
+     * head may have ended since the last truncation, or may have been too many for one update.
      */
     private Promise<StreamMetadata> applyRetention(StreamRecords records, StreamMetadata stream) {
         Retention retention = stream.config().retention();
@@ -216,7 +218,10 @@ final class StreamUpkeep {
                 });
     }
 
-    /** Replaces a segment that is entirely before the head, but still listed for its producers, with an empty one. */
+    /**
+     * Frees a segment that lies entirely before the head, but is still listed because it holds the state of the
+     * producers. The segment is rewritten without its records.
+     */
     private Promise<StreamMetadata> freeTruncated(StreamRecords records, StreamMetadata stream) {
         SegmentInfo segment = truncatedSegment(stream);
         return segment != null && canRewrite(stream, segment)

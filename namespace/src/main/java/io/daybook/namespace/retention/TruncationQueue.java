@@ -15,8 +15,11 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The durable set of truncated streams whose space has not been freed yet. The janitor serves it independently of its
- * rounds. The rounds still find a stream that is missing from it.
+ * The durable set of truncated streams whose space has not been freed yet, with one node per stream. The janitor
+ * processes the queue independently of its rounds over all streams.
+ *
+ * <p>Older clients truncate without queueing, and older janitors ignore the queue. The rounds free the space in both
+ * cases.
  *
  * <p>Thread safety: belongs to one loop.
  */
@@ -52,7 +55,10 @@ final class TruncationQueue {
         return store.children(directory, loop).thenApply(names -> names == null ? List.of() : names);
     }
 
-    /** Runs {@code work}, and removes the stream if that completes with true and the stream was not added again. */
+    /**
+     * Runs {@code work} for a queued stream. Removes the entry if {@code work} completes with true and the stream has
+     * not been truncated again meanwhile.
+     */
     Promise<Void> serve(StreamId stream, Supplier<Promise<Boolean>> work) {
         return store.get(path(stream), loop)
                 .thenCompose(node -> work.get()

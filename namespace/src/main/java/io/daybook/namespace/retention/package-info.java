@@ -1,13 +1,14 @@
 /**
  * Applies retention, deletes unused ledgers, and purges deleted streams.
  *
- * <p>{@link io.daybook.namespace.retention.Janitor} runs the periodic rounds over a namespace. It calls {@link
- * io.daybook.namespace.retention.StreamUpkeep} for each stream, and {@link io.daybook.namespace.retention.OrphanAudit}
- * for ledgers that no stream references. All three belong to the same loop.
+ * <p>{@link io.daybook.namespace.retention.Janitor} runs the periodic rounds over a namespace. It calls
+ * {@code StreamUpkeep} for each stream, and {@code OrphanAudit} for ledgers that no stream references. All three belong
+ * to the same loop.
  *
- * <p>{@code RetentionPlan} decides what expires, {@code SegmentTimes} corrects times from wrong clocks, {@code
- * AbandonedSegments} detects dead writers, and {@code LedgerCollector} deletes ledgers. {@link
- * io.daybook.namespace.retention.RecordDeletion} executes the commands of users, and fills the {@code TruncationQueue}.
+ * <p>{@code RetentionPlan} decides which records expire, {@code SegmentTimes} corrects times from wrong clocks,
+ * {@code AbandonedSegments} detects dead writers, and {@code LedgerCollector} deletes ledgers.
+ * {@link io.daybook.namespace.retention.RecordDeletion} executes the truncate and force-close commands, and fills the
+ * {@code TruncationQueue}.
  *
  * <p>Every step is idempotent, so any process may repeat it at any time. The delays before a ledger is deleted are
  * described in docs/formats/stream-metadata.md.
