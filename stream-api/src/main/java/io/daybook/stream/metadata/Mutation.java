@@ -5,28 +5,31 @@ import io.daybook.stream.StreamException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of a stream's record that can be tried again whatever the store answered: when it is refused, what it does, and how to see that it has
- * been done. Pure functions.
+ * A change of a stream's metadata that is safe to retry, even after a write with an unknown outcome. A mutation
+ * consists of three pure functions: a precondition, the change itself, and a test for whether the change has been
+ * applied.
  *
  * @hidden
  */
 @Internal
 public interface Mutation {
 
-    /** For messages: "claim", "roll". */
+    /** Returns the name for error messages, such as "claim". */
     String name();
 
-    /** Why the change may not be made on {@code record}, or null. */
+    /** Returns the failure that prevents this change on {@code metadata}, or null if the change is allowed. */
     @Nullable
     StreamException refusal(StreamMetadata record);
 
-    /** Whether {@code record} shows the effect, whoever made it. */
+    /**
+     * Returns whether {@code metadata} already shows the effect of this change, regardless of which process made it.
+     */
     boolean done(StreamMetadata record);
 
-    /** The changed record. */
+    /** Returns the changed metadata. */
     StreamMetadata apply(StreamMetadata record);
 
-    /** True if {@link #done} may be asked only after an ambiguous answer to our own write. */
+    /** Returns true if {@link #done} may be used only after this process's own write had an unknown outcome. */
     default boolean doneOnlyIfAmbiguous() {
         return false;
     }

@@ -12,16 +12,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All changes an owner makes to its stream's record, except the claim each refused unless the record still names this owner and epoch.
+ * The changes that an owner makes to the metadata of its stream. Except for {@link #claim}, each change is rejected
+ * unless the metadata still names this owner and epoch.
  *
- * @param self this process as owner
- * @param epoch the ownership on whose behalf changes are made
- * @param fencedDeleteDelayMillis ledgers whose writer was fenced wait so long for their deletion
- * @param readGraceMillis other ledgers wait so long
+ * @param self this process as the owner
+ * @param epoch the epoch of this ownership
+ * @param fencedDeleteDelayMillis the deletion delay of ledgers whose writer was fenced
+ * @param readGraceMillis the deletion delay of other ledgers
  */
 public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDelayMillis, long readGraceMillis) {
 
-    /** Becomes the owner with an epoch fixed in advance. */
+    /** Makes this process the owner. Succeeds only if the stream's epoch is still the one before {@link #epoch}. */
     public Mutation claim() {
         return new Change("claim", true, this::isOwner, r -> ownedBy(r, self)) {
             @Override
@@ -35,7 +36,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         };
     }
 
-    /** Lists a ledger as the segment to continue in, ahead of need. */
+    /** Adds a prepared segment in state NEXT, in which the writer will continue after the next roll. */
     public Mutation addNext(long seq, LedgerId ledger, long nowMillis) {
         return owned(
                 "add-next",
@@ -46,13 +47,13 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 }));
     }
 
-    /** Opens a segment where none is open. */
+    /** Adds an open segment to a stream that has none. */
     public Mutation openSegment(long seq, LedgerId ledger, long startOffset, long nowMillis) {
         return owned(
                 "open-segment", r -> hasSegment(r, seq, ledger), r -> opened(r, seq, ledger, startOffset, nowMillis));
     }
 
-    /** The old segment ended and its listed successor is in use. */
+    /** Records a roll: closes the old segment, and opens its prepared successor. */
     public Mutation completeRoll(SegmentEnding old, long nextSeq, TailState tail, long nowMillis) {
         return owned(
                 "complete-roll",
@@ -67,10 +68,11 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 });
     }
 
-    /** The old segment ended and a new one takes its place in the same write. */
+    /** Closes the old segment and adds a new open one, in a single write. */
     public Mutation replaceSegment(SegmentEnding old, long seq, LedgerId ledger, TailState tail, long nowMillis) {
         return owned("replace-segment", r -> hasSegment(r, seq, ledger), r -> {
-            // in one step, so that an empty old one need not be kept
+            // An empty old segment can be dropped even if it is the only one, because the same write adds its
+            // successor.
             StreamMetadata without = r.with(next -> {
                 SegmentInfo ended = r.segment(old.seq());
                 if (ended != null && old.empty()) {
@@ -84,7 +86,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         });
     }
 
-    /** What the owner before left unfinished has been recovered. */
+    /** Records the recovered ends of the segments that the previous owner left open. */
     public Mutation finishRecovery(List<SegmentEnding> endings, TailState tail, long sealedOffset, long nowMillis) {
         return owned(
                 "finish-recovery",
@@ -96,10 +98,10 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     }
 
     /**
-     * Gives the stream back.
+     * Releases the ownership of the stream.
      *
-     * @param last how the open segment ended, or null if none is open or its end is left to recovery
-     * @param keepUnended true to leave OPEN and NEXT as they are, for recovery by the next owner
+     * @param last the end of the open segment, or null if there is none or its end is left to recovery
+     * @param keepUnended true to leave the OPEN and NEXT segments unchanged, so that the next owner recovers them
      */
     public Mutation release(@Nullable SegmentEnding last, TailState tail, boolean keepUnended, long nowMillis) {
         return leaving(
@@ -108,7 +110,11 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 r -> ownedBy(keepUnended ? r : left(r, last, tail, nowMillis), null));
     }
 
-    /** Gives the stream back and ends it for good; {@code last} as for {@link #release}. */
+    /**
+     * Releases the ownership and seals the stream.
+     *
+     * @param last the end of the open segment, or null if there is none
+     */
     public Mutation seal(@Nullable SegmentEnding last, TailState tail, long nowMillis) {
         return leaving(
                 "seal",
@@ -116,7 +122,9 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 r -> sealed(left(r, last, tail, nowMillis), tail.nextOffset()));
     }
 
-    /** {@code r} without a segment to continue in. */
+    /**
+     * Returns the metadata with the prepared segment dropped and, if {@code last} is given, the open segment closed.
+     */
     private StreamMetadata left(StreamMetadata r, @Nullable SegmentEnding last, TailState tail, long nowMillis) {
         StreamMetadata without = r.with(next -> {
             for (SegmentInfo segment : r.segments()) {
@@ -143,7 +151,9 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         });
     }
 
-    /** Why this owner may not change {@code record}, or null if it may. */
+    /**
+     * Returns the failure that prevents this owner from changing {@code metadata}, or null if it still owns the stream.
+     */
     public @Nullable StreamException ownerRefusal(StreamMetadata record) {
         if (record.state() == LifeState.DELETING) {
             return new StreamException.Deleted(
@@ -152,7 +162,10 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         return isOwner(record) ? null : lost(record);
     }
 
-    /** Where this claim failed, another one of this process may have got the epoch. */
+    /**
+     * Compares the owner too, not just the epoch. If this claim has failed, another claim may have won the same epoch,
+     * even one from this process.
+     */
     private boolean isOwner(StreamMetadata record) {
         return record.epoch() == epoch && self.equals(record.owner());
     }
@@ -173,7 +186,9 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                                         owner == null ? "a writer that has closed since" : owner));
     }
 
-    /** Why nobody may become the owner any more, or null. */
+    /**
+     * Returns the failure for a sealed or deleted stream, which can no longer be owned, or null for an active stream.
+     */
     public static @Nullable StreamException endedRefusal(StreamMetadata record) {
         return switch (record.state()) {
             case ACTIVE -> null;
@@ -196,7 +211,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         };
     }
 
-    /** A change by which the owner goes: it may find that it has gone. */
+    /** Creates a change that ends the ownership. It is not rejected if it finds its own effect already applied. */
     private Mutation leaving(String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
         return new Change(name, false, done, apply) {
             @Override

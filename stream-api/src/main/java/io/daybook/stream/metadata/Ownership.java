@@ -7,24 +7,28 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 
 /**
- * Who this process is, and which other owners live. Liveness only decides who should try; safety never depends on it.
+ * Identifies this process as an owner of streams, and checks whether other owners are alive. The check only decides
+ * whether to attempt a takeover. Safety never depends on it.
  *
- * <p><b>Threads.</b> Safe from any thread.
+ * <p>Thread safety: all methods may be called from any thread.
  */
 public interface Ownership {
 
-    /** Random, new at each start of the process: 32 hexadecimal digits. */
+    /** Returns the id of this process: 32 random hexadecimal digits, which are new after each start. */
     String instanceId();
 
-    /** How people find this process. */
+    /** Returns the address that identifies this process to other clients and to operators. */
     String address();
 
-    /** Where the streams are that it may own; their ledgers are marked with it. */
+    /** Returns the path of the namespace. It is stored in the metadata of the ledgers that this process creates. */
     String namespace();
 
-    /** Whether {@code owner} still stands: its process has its node and, if that process is this one, a writer of {@code stream} is open. */
+    /**
+     * Completes with whether {@code owner} is alive. Another process is alive while its ephemeral node exists. This
+     * process counts as alive only while it has an open writer for {@code stream}.
+     */
     Promise<Boolean> isLive(StreamOwner owner, StreamId stream, Loop loop);
 
-    /** Calls {@code changed} soon after that may have changed. */
+    /** Calls {@code changed} soon after the ephemeral node of {@code owner} may have changed. */
     MetaStore.Watch watch(StreamOwner owner, Runnable changed, Loop loop);
 }

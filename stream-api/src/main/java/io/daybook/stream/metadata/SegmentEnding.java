@@ -1,19 +1,19 @@
 package io.daybook.stream.metadata;
 
 /**
- * How a segment ended.
+ * The final state of a segment, as determined by its writer or by recovery.
  *
- * @param seq which
- * @param startOffset its first offset
- * @param endOffset offset after its last record; equal to the first offset if it has none
- * @param lastEntry last entry of its ledger, −1 if none
- * @param bytes stored bytes
- * @param startTimestamp of its first batch
- * @param maxTimestamp of its last batch
- * @param maxTxid last ordering number
- * @param byRecovery whether recovery decided the end
- * @param appendedByMillis as in {@link SegmentInfo}; 0 if only the time of the ending is known
- * @param controlBytes as in {@link SegmentInfo}
+ * @param seq the number of the segment
+ * @param startOffset the first offset
+ * @param endOffset the offset after the last record; equal to {@code startOffset} if there are no records
+ * @param lastEntry the id of the ledger's last entry, or -1 if it has none
+ * @param bytes the stored size
+ * @param startTimestamp the timestamp of the first batch
+ * @param maxTimestamp the timestamp of the last batch
+ * @param maxTxid the highest transaction id so far
+ * @param byRecovery whether recovery determined the end
+ * @param appendedByMillis see {@link SegmentInfo}; 0 to use the time at which the end is recorded
+ * @param controlBytes see {@link SegmentInfo}
  */
 public record SegmentEnding(
         long seq,
@@ -28,7 +28,7 @@ public record SegmentEnding(
         long appendedByMillis,
         long controlBytes) {
 
-    /** Creates an ending without a time of the last append, in which all bytes count as records. */
+    /** Creates an ending without an append time and without control bytes. */
     public SegmentEnding(
             long seq,
             long startOffset,
@@ -42,7 +42,7 @@ public record SegmentEnding(
         this(seq, startOffset, endOffset, lastEntry, bytes, startTimestamp, maxTimestamp, maxTxid, byRecovery, 0, 0);
     }
 
-    /** No record in it. */
+    /** Returns whether the segment has no records. */
     public boolean empty() {
         return endOffset == startOffset;
     }

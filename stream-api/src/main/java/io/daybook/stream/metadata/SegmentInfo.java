@@ -5,24 +5,25 @@ import io.daybook.base.error.Check;
 import io.daybook.ledger.LedgerId;
 
 /**
- * One segment of a stream: the offsets {@code startOffset} (included) to {@code endOffset} (excluded), kept in one ledger.
+ * The metadata of one segment: the offsets from {@code startOffset} (inclusive) to {@code endOffset} (exclusive),
+ * stored in one ledger. All times are in milliseconds since the Unix epoch.
  *
- * @param seq its number; increasing, with gaps, never used again
- * @param ledger where it is kept
- * @param epoch ownership that made it
- * @param state where it is in its life
- * @param startOffset first offset, {@link #UNKNOWN} while NEXT
- * @param endOffset offset after the last record, {@link #UNKNOWN} until closed
- * @param lastEntry last entry of the ledger, {@link #UNKNOWN} until closed
- * @param bytes stored bytes once closed
- * @param startTimestamp of its first batch, ms since the epoch
- * @param maxTimestamp of its last batch
- * @param maxTxid last ordering number in it or before it
- * @param createdMillis when it was listed
- * @param closedMillis when it was closed, 0 until then
- * @param closedByRecovery whether somebody other than its writer decided its end
- * @param appendedByMillis no record was appended later, by a checked clock; 0 until it has ended, or if an earlier
- *     version ended it. Unlike the timestamps, this is safe to base retention on.
+ * @param seq the number of the segment; numbers increase, may have gaps, and are never reused
+ * @param ledger the ledger that stores the segment
+ * @param epoch the epoch of the owner that created the segment
+ * @param state the life-cycle state
+ * @param startOffset the first offset, or {@link #UNKNOWN} in state NEXT
+ * @param endOffset the offset after the last record, or {@link #UNKNOWN} until the segment has ended
+ * @param lastEntry the id of the ledger's last entry, or {@link #UNKNOWN} until the segment is closed
+ * @param bytes the stored size, once the segment is closed
+ * @param startTimestamp the timestamp of the first batch
+ * @param maxTimestamp the timestamp of the last batch
+ * @param maxTxid the highest transaction id in this or an earlier segment
+ * @param createdMillis when the segment was added to the metadata
+ * @param closedMillis when the segment was closed, or 0 until then
+ * @param closedByRecovery whether recovery, rather than the writer, determined the end
+ * @param appendedByMillis an upper bound of the time of the last append, from a checked clock. Unlike the timestamps,
+ *     it is a safe basis for retention. It is 0 until the segment has ended, or if an earlier release ended it.
  * @param controlBytes the part of {@code bytes} that is known not to hold records, such as producer snapshots
  * @hidden
  */
@@ -45,7 +46,7 @@ public record SegmentInfo(
         long appendedByMillis,
         long controlBytes) {
 
-    /** Not known yet. */
+    /** The value of an offset or entry id that is not known yet. */
     public static final long UNKNOWN = -1;
 
     public SegmentInfo {
@@ -59,7 +60,7 @@ public record SegmentInfo(
         Check.argument(!state.ended() || endOffset >= startOffset, "segment %s ends before it starts", seq);
     }
 
-    /** Creates a segment without a time of the last append, in which all bytes count as records. */
+    /** Creates a segment without an append time and without control bytes. */
     public SegmentInfo(
             long seq,
             LedgerId ledger,
@@ -94,7 +95,7 @@ public record SegmentInfo(
                 0);
     }
 
-    /** A segment listed ahead of need. */
+    /** Creates a prepared segment, in state NEXT. */
     static SegmentInfo next(long seq, LedgerId ledger, long epoch, long nowMillis) {
         return new SegmentInfo(
                 seq, ledger, epoch, State.NEXT, UNKNOWN, UNKNOWN, UNKNOWN, 0, 0, 0, 0, nowMillis, 0, false);
@@ -166,7 +167,7 @@ public record SegmentInfo(
                 controlBytes);
     }
 
-    /** The same offsets, up to {@code end}, of which nothing can be read any more. */
+    /** Returns this segment in state LOST, covering the offsets up to {@code end}. */
     SegmentInfo lost(long end, long nowMillis) {
         return new SegmentInfo(
                 seq,
@@ -192,7 +193,7 @@ public record SegmentInfo(
         return state == State.CLOSED ? bytes - controlBytes : 0;
     }
 
-    /** Whether the end is known for good. */
+    /** Returns whether the end offset is final, which is the case in the states CLOSED and LOST. */
     public boolean ended() {
         return state.ended();
     }
@@ -204,18 +205,21 @@ public record SegmentInfo(
     }
 
     /**
-     * Where a segment is in its life.
+     * The life-cycle states of a segment.
      *
      * @hidden
      */
     public enum State {
-        /** Listed ahead of need; has data only if all before it ended. */
+        /**
+         * The segment is prepared for the next roll. It can contain records only if the writer has finished all earlier
+         * segments.
+         */
         NEXT,
-        /** Written now, or left by an owner that vanished. */
+        /** The segment is being written, or was left open by an owner that crashed. */
         OPEN,
-        /** Ended for good. */
+        /** The segment has ended, and its records can be read. */
         CLOSED,
-        /** A range of offsets that is gone; only an operator makes these. */
+        /** The records of the segment are lost. Only an operator's force-close creates this state. */
         LOST;
 
         boolean ended() {

@@ -11,16 +11,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A record lists the newest segments of its stream itself. Older ones go to pages, which never change, so that whoever has read one may keep it. Only the store knows: to all others a record has all its
- * segments. Pure functions.
+ * Pure functions that split a stream's segment list into pages and join it again. The stream's node lists only the
+ * newest segments. Older ones move to pages, which are immutable and can therefore be cached. Only the metadata store
+ * sees pages; {@link StreamMetadata} always has the complete list.
  */
 final class SegmentPages {
-    /** What to write so that a record has the segments it shall have. */
+    /**
+     * The result of a split: the content of the stream's node, the new pages by number, and the numbers of the pages to
+     * delete.
+     */
     record Split(StreamRecord record, Map<Integer, SegmentPage> made, List<Integer> removed) {}
 
     private SegmentPages() {}
 
-    /** {@code record} with the segments of its {@code pages} before its own. */
+    /** Returns {@code record} with the segments of its {@code pages} inserted before its own. */
     static StreamRecord join(StreamRecord record, List<SegmentPage> pages) {
         if (pages.isEmpty()) {
             return record;
@@ -31,7 +35,7 @@ final class SegmentPages {
             List<SegmentDescriptor> held = pages.get(i).getSegmentsList();
             Check.argument(
                     page.getCount() == held.size() && page.getSkip() >= 0 && page.getSkip() < held.size(),
-                    "page %s has %s segments, of which %s of %s are gone",
+                    "page %s has %s segments, but its reference skips %s of %s",
                     page.getN(),
                     held.size(),
                     page.getSkip(),
@@ -42,9 +46,12 @@ final class SegmentPages {
     }
 
     /**
-     * The reverse of {@link #join}: {@code next} has all segments, and the pages of {@code before}, which has all of its segments, too. A page stays if what is left of it has not changed.
+     * Splits a complete segment list; the inverse of {@link #join}. An existing page is kept if its remaining segments
+     * are unchanged, and is replaced otherwise.
      *
-     * @param most so many segments stand in the record before the older half of them goes to a page
+     * @param before the stored metadata, with its page references and its complete segment list
+     * @param next the new metadata, with its complete segment list
+     * @param segmentsMax how many segments the stream's node lists before the older half moves to a page
      */
     static Split split(StreamRecord before, StreamRecord next, int most) {
         List<SegmentDescriptor> all = next.getSegmentsList();
@@ -77,7 +84,8 @@ final class SegmentPages {
             add(all.subList(from, from + most / 2), record, made);
             from += most / 2;
         }
-        record.setFormat(record.getPagesCount() == 0 ? 1 : 2); // who knows only format 1 would miss the pages
+        // Format 2 makes older releases reject the metadata, instead of silently missing the pages.
+        record.setFormat(record.getPagesCount() == 0 ? 1 : 2);
         return new Split(record.addAllSegments(all.subList(from, all.size())).build(), made, removed);
     }
 

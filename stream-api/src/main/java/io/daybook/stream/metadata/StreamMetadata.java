@@ -15,22 +15,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared record of one stream. Immutable; its owner changes it by {@link OwnerMutations}, anybody by {@link UpkeepMutations}.
+ * The immutable metadata of one stream. The owner changes it with {@link OwnerMutations}, and any process with
+ * {@link UpkeepMutations}.
  *
- * @param id identity
- * @param name informational
- * @param createdMillis ms since the epoch
- * @param config how the stream is kept
- * @param state whether it lives
- * @param epoch number of the last ownership, 0 if never owned
- * @param owner the owner of that epoch, or null when released
- * @param nextSeq number of the next segment
- * @param segments ascending; at most one OPEN and one NEXT, in this order, at the end
- * @param head oldest readable offset
- * @param tail state after the last segment that was closed; a cross-check, not the truth
- * @param garbage ledgers waiting for deletion
- * @param sealedOffset offset after the last record of a sealed stream, else −1
- * @param stored the message this was read from: fields this version does not know are written back from it
+ * @param id the id of the stream
+ * @param name the current name of the stream
+ * @param createdMillis the creation time, in milliseconds since the Unix epoch
+ * @param config the configuration of the stream
+ * @param state whether the stream is active, sealed or deleted
+ * @param epoch the epoch of the latest ownership, or 0 if the stream has never been owned
+ * @param owner the owner in that epoch, or null if it has released the stream
+ * @param nextSeq the number of the next segment
+ * @param segments the segments in ascending order; only the last ones can be OPEN and NEXT, at most one each and in
+ *     this order
+ * @param head the oldest readable offset
+ * @param tail the state after the last closed segment; only a cross-check, because the ledgers are authoritative
+ * @param garbage the ledgers that are waiting to be deleted
+ * @param sealedOffset the offset after the last record if the stream is sealed, otherwise -1
+ * @param stored the protobuf message that was read, which preserves the fields that this release does not know
  * @hidden
  */
 @Internal
@@ -56,7 +58,7 @@ public record StreamMetadata(
         check(segments);
     }
 
-    /** The record of a new stream. */
+    /** Returns the metadata of a new stream. */
     public static StreamMetadata created(StreamId id, String name, StreamConfig config, long nowMillis) {
         return new StreamMetadata(
                 id,
@@ -75,7 +77,7 @@ public record StreamMetadata(
                 StreamRecord.getDefaultInstance());
     }
 
-    /** Whether {@code instance} owns the stream in {@code epoch}. */
+    /** Returns whether {@code instance} owns the stream in {@code ownedEpoch}. */
     public boolean ownedBy(String instance, long ownedEpoch) {
         return epoch == ownedEpoch && owner != null && owner.instanceId().equals(instance);
     }
@@ -89,12 +91,14 @@ public record StreamMetadata(
         return null;
     }
 
-    /** Segments whose end is not known: OPEN and NEXT. */
+    /** Returns the segments whose end is not known yet: those in state OPEN or NEXT. */
     public List<SegmentInfo> unended() {
         return segments.stream().filter(segment -> !segment.ended()).toList();
     }
 
-    /** Offset after the last segment that ended, be it still listed or not. */
+    /**
+     * Returns the offset after the last segment that has ended, even if that segment has been removed from the list.
+     */
     public long endOfEnded() {
         long end = config.initialOffset();
         for (SegmentInfo segment : segments) {
@@ -125,14 +129,14 @@ public record StreamMetadata(
                 .anyMatch(each -> each.getLedgerId() == entry.ledger().value() && each.getChecked());
     }
 
-    /** Whether a segment, a garbage entry or a rewrite names {@code ledger}. */
+    /** Returns whether a segment, a garbage entry or an unfinished rewrite refers to {@code ledger}. */
     public boolean references(LedgerId ledger) {
         return segments.stream().anyMatch(segment -> segment.ledger().equals(ledger))
                 || garbage.stream().anyMatch(entry -> entry.ledger().equals(ledger))
                 || ledger.equals(rewriteLedger());
     }
 
-    /** This record with what {@code change} changes. */
+    /** Returns a copy of this metadata, modified by {@code change}. */
     StreamMetadata with(Consumer<Draft> change) {
         Draft draft = new Draft(this);
         change.accept(draft);
@@ -153,7 +157,7 @@ public record StreamMetadata(
                 draft.stored);
     }
 
-    /** All that changes in the life of a stream. */
+    /** A mutable copy of the fields that can change during the life of a stream. */
     static final class Draft {
         String name;
         StreamConfig config;
@@ -186,19 +190,24 @@ public record StreamMetadata(
             stored = from.stored;
         }
 
-        /** Nobody needs the ledger of {@code segment} from {@code notBeforeMillis} on; {@code closed} as in {@link GarbageLedger}. */
+        /**
+         * Removes a segment, and adds its ledger to the garbage. The other parameters are those of
+         * {@link GarbageLedger}.
+         */
         void drop(SegmentInfo segment, long notBeforeMillis, boolean closed) {
             segments.remove(segment);
             garbage.add(new GarbageLedger(segment.ledger(), notBeforeMillis, closed));
         }
     }
 
-    /** The record of the same stream under another name. */
+    /** Returns this metadata with another stream name. */
     public StreamMetadata named(String next) {
         return with(draft -> draft.name = next);
     }
 
-    /** The record as a delete leaves it: nobody owns it, and whoever did is fenced by the new epoch. */
+    /**
+     * Returns this metadata marked as deleted. The owner is removed, and the higher epoch prevents its further changes.
+     */
     public StreamMetadata deleting() {
         return with(next -> {
             next.epoch = epoch + 1;
@@ -208,8 +217,8 @@ public record StreamMetadata(
     }
 
     /**
-     * Ends the segments named by {@code endings}: those with records become CLOSED, empty ones are removed into garbage, unless the list would
-     * become empty.
+     * Ends the segments in {@code endings}. A segment with records becomes CLOSED. An empty one becomes garbage, unless
+     * it is the only segment.
      */
     StreamMetadata ended(List<SegmentEnding> endings, TailState nextTail, long nowMillis, long garbageNotBefore) {
         return with(next -> {
@@ -228,7 +237,10 @@ public record StreamMetadata(
         });
     }
 
-    /** Invariants 19 and 20 of docs/formats/stream-metadata.md: one order, no gap, no overlap. */
+    /**
+     * Checks that segment numbers ascend, that only the last segments are unended, and that offsets have no gap or
+     * overlap.
+     */
     private static void check(List<SegmentInfo> segments) {
         long end = SegmentInfo.UNKNOWN;
         State last = State.CLOSED;
@@ -237,12 +249,12 @@ public record StreamMetadata(
             Check.state(segment.seq() > seq, "segment %s follows segment %s", segment.seq(), seq);
             Check.state(
                     last.ended() || (last == State.OPEN && segment.state() == State.NEXT),
-                    "%s follows one that is %s",
+                    "%s follows a segment in state %s",
                     segment,
                     last);
             Check.state(
                     end == SegmentInfo.UNKNOWN || segment.state() == State.NEXT || segment.startOffset() == end,
-                    "%s does not start where the one before ends, %s",
+                    "%s does not start at the end of the previous segment, offset %s",
                     segment,
                     end);
             seq = segment.seq();
@@ -252,15 +264,15 @@ public record StreamMetadata(
     }
 
     /**
-     * Whether a stream lives.
+     * The life-cycle states of a stream.
      *
      * @hidden
      */
     public enum LifeState {
         ACTIVE,
-        /** Ended for good; can be read. */
+        /** The stream can be read, but permanently rejects appends. */
         SEALED,
-        /** Its name is gone; what is left of it waits for removal. */
+        /** The stream is deleted and its name is free. Its ledgers and metadata are waiting to be purged. */
         DELETING
     }
 }

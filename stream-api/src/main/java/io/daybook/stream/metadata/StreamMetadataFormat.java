@@ -36,14 +36,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of a stream's record: format 1, or 2 if it has pages. Fields that this version does not know survive a read and a write. */
+/**
+ * Converts stream metadata to and from its stored protobuf form: format 1, or format 2 if it has pages. Fields that
+ * this release does not know are preserved when metadata is read and written back.
+ */
 public final class StreamMetadataFormat {
-    /** Largest record, in bytes; a change that would exceed it is refused. */
+    /** The maximum size of a stream's node. A change that would exceed it is rejected. */
     public static final int RECORD_BYTES_MAX = 512 << 10;
 
     private static final int FORMAT_MAX = 2;
 
-    /** This version computes deletion times from a checked clock. Entries of earlier versions stay unmarked. */
+    /**
+     * The template for new garbage entries. This release takes deletion times from a checked clock, and marks them so.
+     * Entries from earlier releases stay unmarked.
+     */
     private static final io.daybook.stream.metadata.proto.GarbageLedger NEW_GARBAGE =
             io.daybook.stream.metadata.proto.GarbageLedger.newBuilder()
                     .setChecked(true)
@@ -51,30 +57,40 @@ public final class StreamMetadataFormat {
 
     private StreamMetadataFormat() {}
 
-    /** What to write so that a stream has a new record: the node itself, pages that are made with it, by their numbers, and numbers of pages that go. */
+    /**
+     * The writes that store new metadata.
+     *
+     * @param metadata the metadata as it is after these writes
+     * @param record the content of the stream's node
+     * @param createdPages the contents of the pages to create, by page number
+     * @param removedPages the numbers of the pages to delete
+     */
     public record Written(StreamMetadata metadata, byte[] record, Map<Integer, byte[]> made, List<Integer> removed) {}
 
-    /** Reads a record that has no pages; fails as {@link #decode(byte[], List)}. */
+    /** Decodes metadata without pages. Throws the same exceptions as {@link #decode(byte[], List)}. */
     public static StreamMetadata decode(byte[] record) {
         return decode(record, List.of());
     }
 
-    /** Reads a record and its pages; fails with Unsupported for a later format and Corrupt for anything that is not a record. */
+    /**
+     * Decodes a stream's node together with its pages. Throws Unsupported for a later format, and Corrupt for invalid
+     * data.
+     */
     public static StreamMetadata decode(byte[] record, List<SegmentPage> pages) {
         return decode(parse(record), pages);
     }
 
-    /** The message that a record is; fails with Corrupt. */
+    /** Parses the content of a stream's node. Throws Corrupt for invalid data. */
     public static StreamRecord parse(byte[] record) {
         return readable(() -> StreamRecord.parseFrom(record));
     }
 
-    /** As {@link #decode(byte[], List)}. */
+    /** Decodes a parsed node together with its pages. Throws the same exceptions as {@link #decode(byte[], List)}. */
     public static StreamMetadata decode(StreamRecord message, List<SegmentPage> pages) {
         return readable(() -> {
             if (message.getFormat() > FORMAT_MAX) {
                 throw new StreamException.Unsupported(
-                        "the record of stream %s has format %d; this version reads 1 and 2"
+                        "the metadata of stream %s has format %d, but this release reads only formats 1 and 2"
                                 .formatted(new StreamId(message.getStreamId()), message.getFormat()),
                         null);
             }
@@ -87,17 +103,19 @@ public final class StreamMetadataFormat {
         });
     }
 
-    /** Numbers of the pages that a record has, in their order; fails with Corrupt. */
+    /**
+     * Returns the numbers of the pages that a stream's node refers to, oldest first. Throws Corrupt for invalid data.
+     */
     public static List<Integer> pages(byte[] record) {
         return pages(parse(record));
     }
 
-    /** Numbers of the pages that a record has, in their order. */
+    /** Returns the numbers of the pages that a parsed node refers to, oldest first. */
     public static List<Integer> pages(StreamRecord record) {
         return record.getPagesList().stream().map(PageReference::getN).toList();
     }
 
-    /** Reads a page; fails with Corrupt. */
+    /** Parses the content of a page. Throws Corrupt for invalid data. */
     public static SegmentPage page(byte[] page) {
         return readable(() -> SegmentPage.parseFrom(page));
     }
@@ -113,26 +131,27 @@ public final class StreamMetadataFormat {
                 | IllegalArgumentException
                 | ArithmeticException
                 | BrokenInvariantException malformed) {
-            throw new StreamException.Corrupt("a stream's record cannot be read: " + malformed.getMessage(), malformed);
+            throw new StreamException.Corrupt("cannot decode the metadata of a stream: " + malformed.getMessage(), malformed);
         }
     }
 
-    /** Writes a record of few segments; fails as {@link #write}. */
+    /** Encodes metadata without creating pages. Throws LimitExceeded as {@link #write} does. */
     public static byte[] encode(StreamMetadata metadata) {
         return write(metadata, Integer.MAX_VALUE).record();
     }
 
     /**
-     * Writes a record; fails with LimitExceeded above {@link #RECORD_BYTES_MAX}.
+     * Encodes metadata, and moves old segments to pages. Throws LimitExceeded if the stream's node would be larger than
+     * {@link #RECORD_BYTES_MAX}.
      *
-     * @param segmentsMax so many segments stand in the record before the older half of them goes to a page
+     * @param segmentsMax how many segments the stream's node lists before the older half moves to a page
      */
     public static Written write(StreamMetadata metadata, int segmentsMax) {
         StreamRecord whole = message(metadata);
         SegmentPages.Split split = SegmentPages.split(metadata.stored(), whole, segmentsMax);
         byte[] record = split.record().toByteArray();
         if (record.length > RECORD_BYTES_MAX) {
-            throw new StreamException.LimitExceeded("the record of stream %s would take %d bytes, over the limit of %d"
+            throw new StreamException.LimitExceeded("the metadata of stream %s would take %d bytes, over the limit of %d"
                     .formatted(metadata.id(), record.length, RECORD_BYTES_MAX));
         }
         StreamRecord stored = split.record().toBuilder()
@@ -204,7 +223,8 @@ public final class StreamMetadataFormat {
         @Nullable StreamOwner owner = metadata.owner();
         if (owner == null) {
             to.clearOwner();
-        } else { // of another owner nothing is kept
+        } else {
+            // Unknown fields are preserved only while the owner stays the same.
             OwnerRecord before = stored.getOwner();
             OwnerRecord.Builder same =
                     before.getInstanceId().equals(owner.instanceId()) ? before.toBuilder() : OwnerRecord.newBuilder();
@@ -290,7 +310,10 @@ public final class StreamMetadataFormat {
         return to;
     }
 
-    /** Settings as stored; also of a namespace's defaults. */
+    /**
+     * Encodes the configuration of a stream, or the defaults of a namespace. Preserves the unknown fields of
+     * {@code stored}.
+     */
     public static StreamSettings settings(StreamConfig config, StreamSettings stored) {
         StreamSettings.Builder to = stored.toBuilder()
                 .setEnsemble(config.replication().ensemble())
@@ -322,14 +345,14 @@ public final class StreamMetadataFormat {
                 .setHardCapBytes(retention.unreadSizeMax().bytes());
     }
 
-    /** Whether this version may write to the stream; what it asks of writers may be beyond it. */
+    /** Returns whether this release may write to the stream. A later release can restrict which writers are allowed. */
     public static boolean writable(StreamMetadata metadata) {
         StreamSettings settings = metadata.stored().getConfig();
         return settings.getWriters() != AllowedWriters.PROXY_ONLY
                 && settings.getWriters() != AllowedWriters.UNRECOGNIZED;
     }
 
-    /** What {@link #settings} wrote. */
+    /** Decodes a configuration; the inverse of {@link #settings}. */
     public static StreamConfig config(StreamSettings s) {
         return new StreamConfig(
                 new Replication(s.getEnsemble(), s.getWriteQuorum(), s.getAckQuorum()),
@@ -355,7 +378,7 @@ public final class StreamMetadataFormat {
                 return type;
             }
         }
-        throw new IllegalArgumentException("no digest has number " + number);
+        throw new IllegalArgumentException("unknown digest type " + number);
     }
 
     private static Codec codec(int number) {
@@ -364,7 +387,7 @@ public final class StreamMetadataFormat {
                 return codec;
             }
         }
-        throw new IllegalArgumentException("no codec has number " + number);
+        throw new IllegalArgumentException("unknown codec " + number);
     }
 
     private static LifeState lifeState(StreamState state) {
@@ -372,7 +395,7 @@ public final class StreamMetadataFormat {
             case ACTIVE -> LifeState.ACTIVE;
             case SEALED -> LifeState.SEALED;
             case DELETING -> LifeState.DELETING;
-            default -> throw new IllegalArgumentException("no state " + state);
+            default -> throw new IllegalArgumentException("unknown stream state " + state);
         };
     }
 }

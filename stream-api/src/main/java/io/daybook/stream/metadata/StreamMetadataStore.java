@@ -9,19 +9,20 @@ import io.daybook.stream.StreamId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where stream records are kept. Failures are {@link MetaException}, or StreamException for a record that cannot be read or written.
+ * Stores the metadata of streams. Operations fail with {@link MetaException}, or with a StreamException if the metadata
+ * cannot be decoded or encoded.
  *
- * <p><b>Threads.</b> Safe from any thread; promises and watchers run on the loop the caller names.
+ * <p>Thread safety: all methods may be called from any thread. Promises complete and watches fire on the given loop.
  */
 public interface StreamMetadataStore {
 
-    /** The record, or null if there is none; the answer may be stale. */
+    /** Reads the metadata, which may be stale. Completes with null if the stream does not exist. */
     Promise<@Nullable Versioned<StreamMetadata>> read(StreamId stream, Loop loop);
 
-    /** The record as of some moment after the call, or null if there is none. */
+    /** Reads the metadata with a linearizable read. Completes with null if the stream does not exist. */
     Promise<@Nullable Versioned<StreamMetadata>> readLinearizable(StreamId stream, Loop loop);
 
-    /** Writes a record if the one there has {@code expectedVersion}; completes with the record as it is then. */
+    /** Writes the metadata with compare-and-set on {@code expectedVersion}, and completes with the stored result. */
     Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion, Loop loop);
 
     /**
@@ -32,6 +33,6 @@ public interface StreamMetadataStore {
         return 0;
     }
 
-    /** Calls {@code changed} soon after the record changed, and perhaps without a change. */
+    /** Calls {@code changed} soon after the metadata has changed. Spurious calls are possible. */
     MetaStore.Watch watch(StreamId stream, Runnable changed, Loop loop);
 }

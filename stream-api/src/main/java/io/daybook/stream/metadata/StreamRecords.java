@@ -14,13 +14,17 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and changes the record of one stream, trying again whatever can be tried again: version conflicts at once, an unreachable store or a lost
- * reply after a pause. Belongs to one loop.
+ * Reads and changes the metadata of one stream, with retries. A version conflict is retried immediately; an unavailable
+ * store or a lost response is retried with backoff.
  *
- * <p>The rule for lost replies: read back, and let the mutation's own test decide whether it happened (R7).
+ * <p>After a lost response, the metadata is read back, and {@link Mutation#done} decides whether the write was applied
+ * (R7).
  *
- * <p>A change starts from the record as it was last seen here, which costs one write and no read while nobody else changes it; the version in the write
- * makes a stale start harmless. What was seen may only ever let a change go on: a refusal always rests on a record read anew.
+ * <p>A change starts from the cached metadata, so it costs one write and no read unless another process has changed the
+ * stream. Compare-and-set makes a stale cache harmless. A change is rejected, or found to be already applied, only on
+ * the basis of a fresh read.
+ *
+ * <p>Thread safety: belongs to one loop.
  */
 public final class StreamRecords {
     private static final long PAUSE_NANOS_MIN = 20_000_000;
@@ -30,7 +34,8 @@ public final class StreamRecords {
     private final StreamId stream;
     private final ConditionalWrite conditionalWrite;
     private final Loop loop;
-    private @Nullable Versioned<StreamMetadata> seen; // as last read or written here
+    // The metadata that this object has last read or written.
+    private @Nullable Versioned<StreamMetadata> seen;
     private long seenSession;
 
     /** Replaces the metadata if it has the expected version, with the contract of {@link StreamMetadataStore#replace}. */
@@ -50,7 +55,10 @@ public final class StreamRecords {
         this.loop = loop;
     }
 
-    /** The record as of now. Fails with Deleted if there is none, Unavailable after {@code deadline}. */
+    /**
+     * Reads the metadata with a linearizable read. Fails with Deleted if the stream does not exist, and with
+     * Unavailable after {@code deadline}.
+     */
     public Promise<StreamMetadata> read(Deadline deadline) {
         Promise<StreamMetadata> answer = loop.promise();
         new Run(null, deadline, () -> true, answer).start();
@@ -58,8 +66,9 @@ public final class StreamRecords {
     }
 
     /**
-     * Makes a change; completes with the record that shows it. Fails with the mutation's refusal, Deleted, LimitExceeded, or Unavailable (outcome
-     * UNKNOWN) once {@code deadline} has passed or {@code wanted} says no.
+     * Applies a mutation, and completes with metadata that shows its effect. Fails with the mutation's refusal, Deleted
+     * or LimitExceeded. Fails with Unavailable and an unknown outcome once {@code deadline} has passed or
+     * {@code keepRetrying} returns false.
      */
     public Promise<StreamMetadata> change(Mutation mutation, Deadline deadline, BooleanSupplier wanted) {
         Promise<StreamMetadata> answer = loop.promise();
@@ -67,7 +76,7 @@ public final class StreamRecords {
         return answer;
     }
 
-    /** Calls {@code changed} soon after the record changed, and perhaps without a change. */
+    /** Calls {@code changed} soon after the metadata has changed. Spurious calls are possible. */
     public MetaStore.Watch watch(Runnable changed) {
         return store.watch(stream, changed, loop);
     }
@@ -82,14 +91,15 @@ public final class StreamRecords {
         seenSession = session;
     }
 
-    /** One read or change with its repetitions. */
+    /** One read or change, with its retries. */
     private final class Run {
         private final @Nullable Mutation mutation;
         private final Deadline deadline;
         private final BooleanSupplier wanted;
         private final Promise<StreamMetadata> answer;
 
-        private boolean ambiguous; // some write of ours may have happened
+        // Whether a write of this operation had an unknown outcome.
+        private boolean ambiguous;
         private long pauseNanos = PAUSE_NANOS_MIN;
 
         Run(@Nullable Mutation mutation, Deadline deadline, BooleanSupplier wanted, Promise<StreamMetadata> answer) {
@@ -122,7 +132,8 @@ public final class StreamRecords {
                             Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(stream)));
                 } else {
                     Versioned<StreamMetadata> known = cached();
-                    if (known == null || known.version() < found.version()) { // else written since by another run
+                    if (known == null || known.version() < found.version()) {
+                        // Otherwise another operation has cached a newer version in the meantime.
                         cache(found, session);
                     }
                     onRead(found);
@@ -138,8 +149,9 @@ public final class StreamRecords {
             }
             if ((ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(record)) {
                 @Nullable
+                // The change is applied, but this process may have lost the ownership since.
                 StreamException lost =
-                        mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(record); // ours, but for how long?
+                        mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(record);
                 if (lost == null) {
                     answer.complete(record);
                 } else {
@@ -169,7 +181,8 @@ public final class StreamRecords {
                 return;
             }
             long session = store.sessionId();
-            seen = null; // until the outcome is known
+            // The cache is invalid until the outcome of the write is known.
+            seen = null;
             Futures.whenDone(conditionalWrite.replace(next, found.version()), loop, (written, failed) -> {
                 if (written != null) {
                     cache(written, session);
@@ -183,7 +196,7 @@ public final class StreamRecords {
                         }
                     }
                 } else {
-                    answer.completeExceptionally(failed == null ? new IllegalStateException("no answer") : failed);
+                    answer.completeExceptionally(failed == null ? new IllegalStateException("no response") : failed);
                 }
             });
         }
@@ -197,7 +210,7 @@ public final class StreamRecords {
             } else if (hopeless || deadline.expired(loop.clock()) || !wanted.getAsBoolean()) {
                 answer.completeExceptionally(new StreamException.Unavailable(
                         mutation == null ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
-                        "%s of the record of stream %s did not succeed: %s"
+                        "%s failed on the metadata of stream %s: %s"
                                 .formatted(mutation == null ? "a read" : mutation.name(), stream, failed.getMessage()),
                         failed));
             } else {

@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of a stream's metadata that need no ownership. All times must come from {@code
- * CheckedClock.latestMillis}.
+ * The changes of a stream's metadata that any process may make without owning the stream. All times must come from
+ * {@code CheckedClock.latestMillis}.
  *
  * @param fencedDeleteDelayMillis the deletion delay of ledgers whose writer was fenced
  * @param readGraceMillis the deletion delay of other ledgers
@@ -25,8 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis) {
-    private static final long LOST_OFFSETS = 1L << 32; // more than a segment has
-    // The rest of the segments stays listed until some ledgers are deleted
+    // The number of offsets to skip after a lost open segment, which is more than a segment can hold.
+    private static final long LOST_OFFSETS = 1L << 32;
+    // The maximum length of the garbage list. Further truncated segments stay listed until some ledgers have been
+    // deleted.
     private static final int GARBAGE_MAX = 1_024;
 
     /** Moves the head to {@code offset}, which must not be beyond the tail, and turns earlier segments into garbage. */
@@ -51,8 +53,9 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /**
-     * Counts the oldest segments that end by {@code offset} and can be removed now. The newest closed segment stays,
-     * with any lost ones after it, because the next owner reads the producers from it. A rewrite frees its records.
+     * Counts the oldest segments that end at or before {@code offset} and can be removed now. The newest closed segment
+     * stays, with any lost ones after it, because the next owner restores the state of the producers from it. A rewrite
+     * frees the records of that segment.
      */
     private static int removable(StreamMetadata r, long offset) {
         int ended = (int) r.segments().stream().filter(SegmentInfo::ended).count();
@@ -125,7 +128,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         return new Upkeep("date-segments", r -> change.apply(r).segments().equals(r.segments()), change);
     }
 
-    /** Removes the owner that {@code seen} names, if it is still the owner. Its segments remain to be recovered. */
+    /**
+     * Removes the owner, unless the epoch has changed since {@code seen} was read. The owner's segments remain to be
+     * recovered.
+     */
     public static Mutation evictOwner(StreamMetadata seen) {
         return new Upkeep(
                 "evict-owner",
@@ -137,7 +143,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
      * Ends the recovered segments of a stream without an owner. Does nothing if the stream has been claimed since
      * {@code epoch}, because the new owner recovers them.
      *
-     * @param sealedOffset where the last segment says that the stream is sealed, or −1
+     * @param sealedOffset the offset at which the last segment seals the stream, or -1
      */
     public Mutation endAbandoned(
             long epoch, List<SegmentEnding> endings, TailState tail, long sealedOffset, long nowMillis) {
@@ -159,8 +165,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /**
-     * Gives up what segment {@code seq} has, since no bookie will ever tell: its offsets are lost. If it was being written, nobody knows how many there were, so the stream goes on far behind
-     * them, without the successor that was listed, and whoever owned it loses it. An operator's last resort.
+     * Marks segment {@code seq} as lost. This is an operator's last resort when no bookie can provide its records.
+     *
+     * <p>If the segment was open, its number of records is unknown. The stream then continues at a much higher offset,
+     * its prepared segment is dropped, and its owner loses the ownership.
      */
     public static Mutation forceClose(long seq, long nowMillis) {
         return new Upkeep(
@@ -199,7 +207,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         }
     }
 
-    /** {@code deleted} ledgers wait no more. */
+    /** Removes the {@code deleted} ledgers from the garbage list. */
     public static Mutation collected(Set<LedgerId> deleted) {
         return new Upkeep(
                 "collect",
@@ -207,7 +215,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 r -> r.with(next -> next.garbage.removeIf(entry -> deleted.contains(entry.ledger()))));
     }
 
-    /** Keeps the stream as {@code after} says from now on, if that was made of how it is kept now. Refused with Invalid if somebody else has changed that meanwhile. */
+    /**
+     * Changes the configuration from {@code before} to {@code after}. Rejected with Invalid if another request has
+     * changed the configuration meanwhile.
+     */
     public static Mutation configure(StreamConfig before, StreamConfig after) {
         return new Upkeep("configure", r -> r.config().equals(after), r -> r.with(next -> next.config = after)) {
             @Override

@@ -1,10 +1,14 @@
 /**
- * What is known of a stream outside its ledgers: one record, changed only by compare-and-set. Format: docs/formats/stream-metadata.md.
+ * The metadata of a stream, which is one value that changes only by compare-and-set. Its format is described in
+ * docs/formats/stream-metadata.md.
  *
- * <p>Read {@link io.daybook.stream.metadata.StreamMetadata} and {@link io.daybook.stream.metadata.SegmentInfo} (values), {@link
- * io.daybook.stream.metadata.Mutation} (a named change), {@link io.daybook.stream.metadata.OwnerMutations} (all that owners do), {@link
- * io.daybook.stream.metadata.StreamRecords} (the loop that applies them, whatever the store answers). The seams are {@link
- * io.daybook.stream.metadata.StreamMetadataStore} and {@link io.daybook.stream.metadata.Ownership}; a namespace implements them.
+ * <p>{@link io.daybook.stream.metadata.StreamMetadata} and {@link io.daybook.stream.metadata.SegmentInfo} are the
+ * values. A {@link io.daybook.stream.metadata.Mutation} is a change; {@link io.daybook.stream.metadata.OwnerMutations}
+ * and {@link io.daybook.stream.metadata.UpkeepMutations} define all of them.
+ * {@link io.daybook.stream.metadata.StreamRecords} applies mutations, with retries.
+ *
+ * <p>A namespace implements the interfaces {@link io.daybook.stream.metadata.StreamMetadataStore} and
+ * {@link io.daybook.stream.metadata.Ownership}.
  */
 @NullMarked
 package io.daybook.stream.metadata;
