@@ -131,7 +131,8 @@ public final class AccessStore {
         return Async.on(
                 loop,
                 () -> read().thenApply(first -> {
-                    listener.accept(first); return new Subscription(listener);
+                    listener.accept(first);
+                    return new Subscription(listener);
                 }));
     }
 

@@ -38,7 +38,8 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
     public record Rule(String principal, String prefix, Set<Permission> permissions) {
 
         public Rule {
-            Check.argument(!principal.isBlank(), "a rule needs a principal; use %s for all authenticated clients", ANYBODY);
+            Check.argument(
+                    !principal.isBlank(), "a rule needs a principal; use %s for all authenticated clients", ANYBODY);
             Check.argument(!permissions.isEmpty(), "the rule for %s permits nothing; name a permission", principal);
             permissions = Set.copyOf(permissions);
         }

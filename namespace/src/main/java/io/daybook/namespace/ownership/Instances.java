@@ -58,8 +58,6 @@ public final class Instances implements Ownership {
 
     private boolean closed;
 
-    
-
     /**
      * Creates an instance with a random id, which is not registered yet.
      *

@@ -106,7 +106,10 @@ public final class Janitor implements AutoCloseable {
         urgentWork.close();
         upkeep.clock().close();
         election.close()
-                .onComplete(done -> {}, failure -> LOG.debug("cannot delete the leader node; it will expire with its session", failure));
+                .onComplete(
+                        done -> {},
+                        failure ->
+                                LOG.debug("cannot delete the leader node; it will expire with its session", failure));
     }
 
     private void onLeadershipChange(boolean elected) {

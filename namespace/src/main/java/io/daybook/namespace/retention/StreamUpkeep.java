@@ -133,7 +133,8 @@ final class StreamUpkeep {
     private Promise<Boolean> runSteps(StreamRecords records, StreamMetadata stream) {
         return attempt("recover the open segment", records, stream, abandoned::recover)
                 .thenCompose(latest -> attempt("cancel an interrupted rewrite", records, latest, this::cancelRewrite))
-                .thenCompose(latest -> attempt("set the append times of the segments", records, latest, this::dateSegments))
+                .thenCompose(
+                        latest -> attempt("set the append times of the segments", records, latest, this::dateSegments))
                 .thenCompose(latest -> attempt("apply the retention", records, latest, this::applyRetention))
                 .thenCompose(latest -> attempt("free the last truncated segment", records, latest, this::freeTruncated))
                 .thenCompose(latest -> collector

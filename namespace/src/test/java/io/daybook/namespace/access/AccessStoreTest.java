@@ -27,7 +27,7 @@ class AccessStoreTest {
     }
 
     @Test
-    void addsToARuleAndTakesFromIt() {
+    void addsAndRemovesPermissionsOfARule() {
         assertThat(world.await(store.read())).isEqualTo(StreamRules.NONE);
 
         world.await(store.allow(rule(Permission.READ)));
@@ -43,7 +43,7 @@ class AccessStoreTest {
     }
 
     @Test
-    void tellsOfARevocationAtOnceAndAfterAnOutage() {
+    void reportsARevocationImmediatelyAndAfterAnOutage() {
         List<StreamRules> told = new ArrayList<>();
         world.await(store.follow(told::add));
         AccessStore other = store("b");
@@ -62,7 +62,7 @@ class AccessStoreTest {
     }
 
     @Test
-    void allProxiesHaveOneKey() {
+    void allProxiesGetTheSameKey() {
         byte[] first = world.await(store.proxyKey(new byte[] {1}));
         byte[] second = world.await(store("b").proxyKey(new byte[] {2}));
 

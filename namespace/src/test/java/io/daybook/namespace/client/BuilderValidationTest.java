@@ -13,7 +13,9 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** The builders of a client's configurations reject values with which it would hang or fail later. */
+/**
+ * Tests that the builders of the client's configurations reject values that would make the client hang or fail later.
+ */
 final class BuilderValidationTest {
     @TestFactory
     Stream<DynamicTest> anUnusableValueIsRejectedByName() {

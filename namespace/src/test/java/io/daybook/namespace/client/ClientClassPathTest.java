@@ -9,14 +9,18 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** A program that uses streams gets few libraries with them, and none that it is likely to have in another version. */
+/**
+ * Tests that the stream client has few dependencies, and none that an application is likely to use in another version.
+ */
 class ClientClassPathTest {
-    private static final int JARS_MAX = 30; // this module's own among them
+    // Includes the jar of this module.
+    private static final int JARS_MAX = 30;
 
     @Test
     void isShort() throws IOException {
         String path;
-        try (InputStream file = getClass().getResourceAsStream("/client-class-path.txt")) { // written by the build
+        try (InputStream file = getClass().getResourceAsStream("/client-class-path.txt")) {
+            // The Maven build writes this resource.
             path = new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.UTF_8);
         }
 

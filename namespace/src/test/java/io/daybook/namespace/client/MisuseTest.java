@@ -79,10 +79,13 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Misuses every public method of the client: each argument null, huge, negative or with null inside; a closed handle, an interrupted thread, a thread of the
- * client's own, a future that is cancelled. After each call a writer and a reader beside it, on the same thread, still work, and whoever waits is answered.
+ * Misuses every public method of the client. Each argument is in turn null, huge, negative, or a collection with a null
+ * element. Each method is also called on a closed handle, on an interrupted thread and on a client thread, and its
+ * future is cancelled. After each call, an unrelated writer and reader on the same loop must still work, and every
+ * returned future must complete.
  *
- * <p>The methods are found by reflection, so a new one is covered by itself; a new type of argument needs a line in {@link #sane}.
+ * <p>The methods are found by reflection, so new ones are covered automatically. A new argument type needs a line in
+ * {@link #sane}.
  */
 class MisuseTest {
     private static final Duration PATIENCE = Duration.ofSeconds(15);
@@ -141,16 +144,16 @@ class MisuseTest {
                 Namespaces.open(config, store, ledgers, threads.loops(), new SecureEntropy(), SystemClock.INSTANCE));
     }
 
-    // ---- what is misused
+    // ---- the handles under test
 
-    /** A handle that may be ruined, and what it stands on. */
+    /** A handle that the test may break, with the resources to close afterwards. */
     private record Subject(Object handle, List<Runnable> closing) {
         void close() {
             closing.forEach(Runnable::run);
         }
     }
 
-    /** How each kind of handle is made, anew for each method. */
+    /** The factory of each type of handle. Every method is tested on a new handle. */
     private static final Map<Class<?>, Supplier<Subject>> HANDLES = new LinkedHashMap<>();
 
     static {
@@ -205,7 +208,7 @@ class MisuseTest {
 
     // ---- arguments
 
-    /** A value that may be passed where {@code type} is asked for. */
+    /** Returns a valid argument of the given type. */
     private static Object sane(Type type, Method method) {
         if (type == String.class) {
             return method.getDeclaringClass() == Namespace.class
@@ -259,7 +262,7 @@ class MisuseTest {
         return value.get();
     }
 
-    /** Values that somebody might pass by mistake where {@code like} belongs. */
+    /** Returns invalid values that a caller might pass instead of the valid value {@code like}. */
     private static List<Object> mistakes(Type type, Object like, int depth) {
         if (type == long.class) {
             return List.of(Long.MIN_VALUE, -1L, Long.MAX_VALUE);
@@ -299,7 +302,7 @@ class MisuseTest {
         return all;
     }
 
-    /** Records that differ from {@code like} in one part that is a mistake, as far as the constructor takes it. */
+    /** Returns copies of the record {@code like} with one invalid component, as far as the constructor accepts them. */
     private static List<Object> spoilt(Class<?> record, Object like, int depth) {
         RecordComponent[] parts = record.getRecordComponents();
         List<Object> all = new ArrayList<>();
@@ -339,7 +342,7 @@ class MisuseTest {
                         .map(method -> DynamicTest.dynamicTest(name(method), () -> misuse(type, method))));
     }
 
-    /** Whether it is for programs that make a client's inner parts themselves, and answer for them. */
+    /** Returns whether the method takes internal components, for whose correctness the caller is responsible. */
     private static boolean takesParts(Method method) {
         return List.of(method.getParameterTypes()).contains(RecoveryLimits.class);
     }
@@ -394,7 +397,7 @@ class MisuseTest {
         innocentsWork(calls);
     }
 
-    /** As a stage does that was written in a hurry. */
+    /** Blocks on the result of the call, as a carelessly written callback would. */
     private static Call waitedFor(Call call) {
         if (call.result instanceof CompletableFuture<?> future) {
             try {
@@ -412,9 +415,9 @@ class MisuseTest {
                 .toArray();
     }
 
-    /** One call, and what came of it: a value or an exception. */
+    /** One call and its result, which is a value or an exception. */
     private record Call(String what, Object result) {
-        /** Whoever waits for it hears something, now that the handle is closed. */
+        /** Asserts that a returned future has completed, now that the handle is closed. */
         void isAnswered() {
             if (result instanceof CompletableFuture<?> future) {
                 try {
@@ -459,7 +462,7 @@ class MisuseTest {
         return text.length() <= 300 ? text : text.substring(0, 300) + "…";
     }
 
-    /** Tries what came of a call, however odd its arguments were, and closes it. */
+    /** Uses the result of a call, however odd its arguments were, and closes it. */
     private static void giveBack(Object result) {
         if (result instanceof Namespace odd) {
             outcome(odd.openWriter(aStream(), WriterOptions.takingOver())

@@ -80,12 +80,12 @@ class NamespacesTest {
     }
 
     @Test
-    void whatIsNotAUriIsRefusedAtOnce() {
+    void aMalformedUriIsRejectedImmediately() {
         assertThatThrownBy(() -> Namespaces.connect("here")).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void aClusterThatDoesNotAnswerIsUnavailable() throws IOException {
+    void aClusterThatDoesNotRespondIsUnavailable() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             String nobody = "127.0.0.1:" + silent.getLocalPort();
 
@@ -98,7 +98,7 @@ class NamespacesTest {
     }
 
     @Test
-    void closesTwiceAtOnceAndInAStage() {
+    void closeIsSafeTwiceConcurrentlyAndInACallback() {
         try (Namespace twice = Namespaces.connect(uri).join()) {
             twice.close();
         }
@@ -113,7 +113,7 @@ class NamespacesTest {
     }
 
     @Test
-    void aLedgerClientAndWhatItDeliversCloseTwiceAndInAStage() {
+    void aLedgerClientAndItsResultsCanBeClosedTwiceAndInACallback() {
         LedgerClient client = LedgerClients.connect(uri).join();
         LedgerWriter writer = soon(client.create(LedgerOptions.DEFAULT));
         soon(writer.append(Unpooled.copiedBuffer(new byte[] {1})));
@@ -123,7 +123,8 @@ class NamespacesTest {
         LedgerEntries first = soon(reader.read(0, 0));
         first.close();
         LedgerEntries second = soon(reader.read(1, 1));
-        first.close(); // must not release the memory that the second has now
+        // A second close must not release the memory that the second result now uses.
+        first.close();
 
         assertThat(second.entries().get(0).bytes()).containsExactly(2);
         assertThatThrownBy(() -> first.entries().get(0).bytes()).isInstanceOf(IllegalStateException.class);
@@ -136,7 +137,7 @@ class NamespacesTest {
     }
 
     @Test
-    void whoStillWaitsWhenItIsClosedIsTold() {
+    void closeFailsPendingCalls() {
         Namespace namespace = Namespaces.connect(uri).join();
         Namespace owner = Namespaces.connect(uri).join();
         soon(owner.create("awaited", StreamConfig.DEFAULT));
@@ -154,7 +155,7 @@ class NamespacesTest {
     }
 
     @Test
-    void aStageThatWaitsIsToldWhereItRunsAndWhatToDo() {
+    void blockingInACallbackFailsWithAnExplanation() {
         try (Namespace namespace = Namespaces.connect(uri).join()) {
             soon(namespace.create("impatient", StreamConfig.DEFAULT));
             StreamWriter writer = soon(namespace.openWriter("impatient"));
@@ -171,7 +172,7 @@ class NamespacesTest {
     }
 
     @Test
-    void aBugOnItsThreadFailsAllWhoWaitAndItStillCloses() {
+    void aBugOnTheLoopFailsPendingCallsAndCloseStillWorks() {
         CompletableFuture<String> told = new CompletableFuture<>();
         NettyLoops threads =
                 NettyLoops.start("broken", 1, SystemClock.INSTANCE, (name, failure) -> told.complete(name));

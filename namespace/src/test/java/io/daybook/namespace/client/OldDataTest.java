@@ -34,11 +34,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What earlier programs stored opens whole.
+ * Tests that data written by an earlier release can be read completely.
  *
- * <p>{@code data-of-49a57d6.zip} is the folder of {@code daybook dev --bookies 1 --set bookie.id=first --set bookie.journal.file-size-max=16MiB --set
- * bookie.storage.flush-interval=1s} as built from that commit, killed with part of its data in entry logs and part in the journal: the numbers 1 to 600 in stream
- * {@code numbers}, ledger 1 with two entries, ledger 2 deleted, ledger 4 with one entry and never closed.
+ * <p>{@code data-of-49a57d6.zip} is the data directory of {@code daybook dev --bookies 1 --set bookie.id=first --set
+ * bookie.journal.file-size-max=16MiB --set bookie.storage.flush-interval=1s}, built from that commit. The process was
+ * killed with part of its data in entry logs and part in the journal. Stream {@code numbers} has the numbers 1 to 600,
+ * ledger 1 has two entries, ledger 2 is deleted, and ledger 4 has one entry and was never closed.
  */
 @Timeout(60)
 final class OldDataTest {
@@ -46,7 +47,7 @@ final class OldDataTest {
     Path folder;
 
     @Test
-    void aFolderOf49a57d6OpensWholeAndGoesOn() throws Exception {
+    void dataOf49a57d6IsCompleteAndAcceptsAppends() throws Exception {
         unpack("data-of-49a57d6.zip");
         EmbeddedBookies.Options options =
                 EmbeddedBookies.Options.of(1).in(folder).tuned(config -> config.withId(new BookieId("first")));

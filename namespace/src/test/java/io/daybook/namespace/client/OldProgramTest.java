@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A program that was compiled against an earlier commit runs on today's classes, without a new compilation. {@code program-of-49a57d6.jar} holds the classes of {@code
- * program-of-49a57d6.java}.
+ * Tests that a program compiled against an earlier commit runs on the current classes without recompilation.
+ * {@code program-of-49a57d6.jar} holds the classes of {@code program-of-49a57d6.java}.
  */
 final class OldProgramTest {
 
@@ -23,7 +23,8 @@ final class OldProgramTest {
                         new URLClassLoader(new URL[] {classes}, OldProgramTest.class.getClassLoader())) {
             Method main = loader.loadClass("OldProgram").getMethod("main", String[].class);
 
-            main.invoke(null, (Object) new String[] {cluster.uri().toString()}); // fails if a promise is broken
+            // The program throws if the API no longer behaves as it did.
+            main.invoke(null, (Object) new String[] {cluster.uri().toString()});
         }
     }
 }

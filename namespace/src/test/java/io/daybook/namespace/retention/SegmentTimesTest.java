@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class SegmentTimesTest {
     private static final long NOW = 900;
 
-    /** Times are in seconds. In truth the segment was created at 500, last written at 550, and closed at 560. */
+    /** Times are in seconds. The segment was really created at 500, last written at 550, and closed at 560. */
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "right clocks,            500, 500, 550, 560, false, 560",

@@ -14,12 +14,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class QuotasTest {
-    private static final int BYTES = 1_000 - 256; // a request costs 256 bytes more
+    // Each request is charged 256 bytes in addition to its content.
+    private static final int BYTES = 1_000 - 256;
     private final SimWorld world = new SimWorld(1, SimMode.SLOW_LINKS, SimFaults.none());
     private final Loop loop = world.node("proxy").loop("proxy");
 
     @Test
-    void whoAppendsTooMuchIsHeldUpAndNobodyElse() {
+    void onlyTheCallerAboveItsLimitIsThrottled() {
         Quotas quotas =
                 new Quotas(new Limits(Duration.ofMinutes(1), 0, 0, 10_000), loop, new OwnedMetrics(new Metrics()));
         List<String> passed = new ArrayList<>();
@@ -27,7 +28,8 @@ class QuotasTest {
 
         loop.execute(() -> {
             for (int i = 0; i < 40; i++) {
-                Target stream = new Target("s" + i % 4, 0, ""); // each stream is far from any limit
+                // Each stream stays far below its own limit.
+                Target stream = new Target("s" + i % 4, 0, "");
                 quotas.admit(stream.by("10.0.0.1"), BYTES, () -> passed.add("first"), e -> refused.add(e.getMessage()));
             }
             quotas.admit(Target.named("s0").by("10.0.0.2"), BYTES, () -> passed.add("second"), e -> refused.add("?"));
@@ -42,7 +44,7 @@ class QuotasTest {
     }
 
     @Test
-    void whoIsRefusedTakesNothingFromOthersOfHisStreamNorFromHisOtherStreams() {
+    void aRejectedRequestIsChargedToNeitherItsStreamNorItsCaller() {
         Quotas quotas = new Quotas(
                 new Limits(Duration.ofMinutes(1), 20_000, 0, 100_000), loop, new OwnedMetrics(new Metrics()));
         Quotas narrow = new Quotas(

@@ -12,7 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RateLimitTest {
-    private static final int BYTES = 1_000 - 256; // a request costs 256 bytes more
+    // Each request is charged 256 bytes in addition to its content.
+    private static final int BYTES = 1_000 - 256;
     private final SimWorld world = new SimWorld(1, SimMode.SLOW_LINKS, SimFaults.none());
     private final Loop loop = world.node("proxy").loop("proxy");
     private final List<Integer> passed = new ArrayList<>();
@@ -27,8 +28,9 @@ class RateLimitTest {
     }
 
     @Test
-    void twoSecondsWorthPassAtOnceAndWhatComesBehindWaitsInItsOrderOrIsRefused() {
-        RateLimit pacing = new RateLimit(10_000, loop); // ten requests a second
+    void aBurstIsAdmittedAndLaterRequestsAreDelayedInOrderOrRejected() {
+        // This rate allows ten requests per second.
+        RateLimit pacing = new RateLimit(10_000, loop);
         int[] refused = new int[1];
         loop.execute(() -> refused[0] = offer(pacing, 0, 40));
         world.runFor(Duration.ofMillis(1));
@@ -46,7 +48,7 @@ class RateLimitTest {
     }
 
     @Test
-    void withoutARateAllPasses() {
+    void withoutARateEverythingIsAdmitted() {
         RateLimit pacing = new RateLimit(0, loop);
         assertThat(offer(pacing, 0, 1_000)).isZero();
         assertThat(passed).hasSize(1_000);

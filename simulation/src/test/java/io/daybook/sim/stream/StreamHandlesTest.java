@@ -335,7 +335,7 @@ class StreamHandlesTest {
 
     private StreamWriters writers(SimNode node, StreamNodes records, Loops loops) {
         Instances instances = new Instances(
-                node.metaStore(), world.layout(), node.entropy(), loops.all().get(0), "more");
+                node.metaStore(), world.layout(), node.entropy(), loops.all().get(0), "more", "");
         return new StreamWriters(
                 records,
                 world.ledgers.client(loops),

@@ -131,7 +131,8 @@ public final class StreamMetadataFormat {
                 | IllegalArgumentException
                 | ArithmeticException
                 | BrokenInvariantException malformed) {
-            throw new StreamException.Corrupt("cannot decode the metadata of a stream: " + malformed.getMessage(), malformed);
+            throw new StreamException.Corrupt(
+                    "cannot decode the metadata of a stream: " + malformed.getMessage(), malformed);
         }
     }
 
@@ -151,8 +152,9 @@ public final class StreamMetadataFormat {
         SegmentPages.Split split = SegmentPages.split(metadata.stored(), whole, segmentsMax);
         byte[] record = split.record().toByteArray();
         if (record.length > RECORD_BYTES_MAX) {
-            throw new StreamException.LimitExceeded("the metadata of stream %s would take %d bytes, over the limit of %d"
-                    .formatted(metadata.id(), record.length, RECORD_BYTES_MAX));
+            throw new StreamException.LimitExceeded(
+                    "the metadata of stream %s would take %d bytes, over the limit of %d"
+                            .formatted(metadata.id(), record.length, RECORD_BYTES_MAX));
         }
         StreamRecord stored = split.record().toBuilder()
                 .clearSegments()

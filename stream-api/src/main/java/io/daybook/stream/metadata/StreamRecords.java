@@ -150,8 +150,7 @@ public final class StreamRecords {
             if ((ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(record)) {
                 @Nullable
                 // The change is applied, but this process may have lost the ownership since.
-                StreamException lost =
-                        mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(record);
+                StreamException lost = mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(record);
                 if (lost == null) {
                     answer.complete(record);
                 } else {

@@ -48,7 +48,7 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void keepsFieldsItDoesNotKnow() throws Exception {
+    void preservesUnknownFields() throws Exception {
         UnknownFieldSet later = UnknownFieldSet.newBuilder()
                 .addField(
                         900,
@@ -77,7 +77,7 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void refusesToWriteWhereWritersMustDoMoreThanItCan() {
+    void aStreamRestrictedToOtherWritersIsNotWritable() {
         StreamRecord.Builder stored;
         try {
             stored = StreamRecord.parseFrom(StreamMetadataFormat.encode(NEW)).toBuilder();
@@ -93,7 +93,7 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void refusesALaterFormatAndWhatIsNoRecord() {
+    void rejectsALaterFormatAndInvalidData() {
         byte[] later =
                 StreamRecord.newBuilder().setFormat(3).setStreamId(1).build().toByteArray();
 
@@ -104,14 +104,14 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void refusesARecordThatHasGrownTooLarge() {
+    void rejectsMetadataAboveTheSizeLimit() {
         String name = "n".repeat(StreamMetadataFormat.RECORD_BYTES_MAX);
         StreamMetadata large = StreamMetadata.created(NEW.id(), name, NEW.config(), NEW.createdMillis());
 
         assertThatThrownBy(() -> StreamMetadataFormat.encode(large)).isInstanceOf(StreamException.LimitExceeded.class);
     }
 
-    /** Writes {@code record} and reads it back, with pages kept in {@code nodes} as a store keeps them. */
+    /** Writes metadata and reads it back. {@code nodes} holds the pages, as the metadata store would. */
     private static StreamMetadata store(StreamMetadata record, Map<Integer, byte[]> nodes) {
         Written written = StreamMetadataFormat.write(record, 4);
         nodes.putAll(written.made());
@@ -131,7 +131,7 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void oldSegmentsGoToPagesThatNeverChange() {
+    void oldSegmentsMoveToImmutablePages() {
         Map<Integer, byte[]> nodes = new TreeMap<>();
         StreamMetadata record =
                 OWNER.openSegment(1, new LedgerId(1), 9, 1).apply(OWNER.claim().apply(NEW));
@@ -147,7 +147,8 @@ class StreamMetadataFormatTest {
         Map<Integer, byte[]> before = new TreeMap<>(nodes);
 
         UpkeepMutations upkeep = new UpkeepMutations(1, 1);
-        record = store(upkeep.truncate(9 + 7, 5).apply(record), nodes); // the first of its page is left out
+        // Removes only the first segment of a page.
+        record = store(upkeep.truncate(9 + 7, 5).apply(record), nodes);
         assertThat(record.segments().get(0).seq()).isEqualTo(8);
         assertThat(before).containsAllEntriesOf(nodes);
 
@@ -160,9 +161,9 @@ class StreamMetadataFormatTest {
         assertThat(nodes).isEmpty();
     }
 
-    /** The first record with pages that was ever written: six segments, of which each of the first three has a page. */
+    /** Reads golden bytes of format 2: six segments, of which each of the first three has its own page. */
     @Test
-    void readsAStoredRecordOfFormat2() throws IOException {
+    void readsStoredMetadataOfFormat2() throws IOException {
         StreamMetadata read = StreamMetadataFormat.decode(
                 stored("record"),
                 List.of(
@@ -183,7 +184,7 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void aRecordWithoutItsPagesIsRefused() {
+    void metadataWithoutItsPagesIsRejected() {
         StreamRecord stored = StreamRecord.newBuilder()
                 .setStreamId(1)
                 .addPages(PageReference.newBuilder().setN(1).setCount(2))
@@ -233,7 +234,7 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void ofTwoClaimsOfOneProcessOnlyTheOneInTheRecordMayChangeIt() {
+    void ofTwoClaimsByOneProcessOnlyTheStoredOneMayChangeTheMetadata() {
         StreamOwner other = new StreamOwner(SELF.instanceId(), SELF.address(), SELF.sinceMillis() + 1);
         StreamMetadata theirs = new OwnerMutations(other, 1, 100, 10).claim().apply(NEW);
 

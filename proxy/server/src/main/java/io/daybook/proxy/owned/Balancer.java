@@ -70,7 +70,8 @@ final class Balancer {
         transfers
                 .give(move.stream(), move.to())
                 .onComplete(
-                        done -> {}, failure -> LOG.warn("cannot move stream {}: {}", move.stream(), failure.getMessage()));
+                        done -> {},
+                        failure -> LOG.warn("cannot move stream {}: {}", move.stream(), failure.getMessage()));
     }
 
     /**

@@ -266,8 +266,8 @@ public final class OwnedStreams implements AutoCloseable {
     private <T> void serve(StreamTask<T> request) {
         if (table.closed) {
             request.answer()
-                    .completeExceptionally(
-                            new StreamException.Closed(Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy"));
+                    .completeExceptionally(new StreamException.Closed(
+                            Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy"));
             return;
         }
         List<StreamTask<?>> earlier = rechecking.isEmpty() ? null : rechecking.get(recheckKey(request.target()));

@@ -27,7 +27,8 @@ final class Probation {
     }
 
     /** Records the outcome of an attempt to open a stream. {@code failure} is null if the attempt succeeded. */
-    void tried(String stream, long id, @Nullable Throwable failure) { if (failure instanceof StreamException known && isTrouble(known.code())) {
+    void tried(String stream, long id, @Nullable Throwable failure) {
+        if (failure instanceof StreamException known && isTrouble(known.code())) {
             Term last = terms.get(stream);
             long nanos = last == null ? FIRST_NANOS : Math.min(MOST_NANOS, last.nanos() * 2);
             terms.put(stream, new Term(id, clock.nanos() + nanos, nanos, String.valueOf(known.getMessage())));

@@ -16,7 +16,8 @@ public final class Refusals {
     /** Returns the failure that redirects a client to the proxy with this URL. */
     public static StreamException ownedBy(String proxy) {
         return new StreamException.Owned(
-                new StreamOwner("", proxy, 0), "the stream is owned by the proxy at %s; send the request there".formatted(proxy));
+                new StreamOwner("", proxy, 0),
+                "the stream is owned by the proxy at %s; send the request there".formatted(proxy));
     }
 
     /** Returns the failure of a proxy that is draining or shutting down. */
