@@ -84,6 +84,7 @@
 
     <!-- Tests and benchmarks -->
     <junit.version>5.14.4</junit.version>
+    <junit.platform.version>1.14.4</junit.platform.version><!-- released together with junit.version -->
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>

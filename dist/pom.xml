@@ -163,69 +163,69 @@
                   <bottom>Licensed under the Apache License 2.0.</bottom>
                   <detectOfflineLinks>false</detectOfflineLinks>
                   <outputDirectory>${packages.folder}</outputDirectory>
-                  <sourcepath>
-                    ${project.basedir}/../ledger-core/base/src/main/java;
-                    ${project.basedir}/../ledger-core/src/main/java;
-                    ${project.basedir}/../bookie/src/main/java;
-                    ${project.basedir}/../stream-api/src/main/java;
-                    ${project.basedir}/../namespace/src/main/java;
-                    ${project.basedir}/../admin/src/main/java;
-                    ${project.basedir}/../micrometer/src/main/java;
-                    ${project.basedir}/../testkit/src/main/java;
-                    ${project.basedir}/../proxy/client/src/main/java;
-                  </sourcepath>
+                  <sourcepath>${project.basedir}/..</sourcepath>
                   <sourceFileIncludes>
-                    <sourceFileInclude>io/daybook/ledger/*.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/stream/*.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/namespace/*.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/proxy/*.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/testkit/*.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/micrometer/*.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/admin/AdminServer.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/admin/AdminToken.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/config/ConfigProblems.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/config/DataSize.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/error/Advice.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/error/DaybookException.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/metrics/Counter.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/metrics/Distribution.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/metrics/Gauge.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/metrics/LastMinute.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/metrics/Metrics.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/metrics/Timer.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/seam/HostPort.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/seam/MetaException.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/seam/TransportException.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/tls/TlsConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/tls/TlsException.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/tls/TlsMode.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/base/tls/TlsSettings.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/BookieException.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/access/AuthProvider.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/embedded/EmbeddedBookies.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/gc/GcConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/journal/JournalConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/repair/RepairConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/server/AdminConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/server/BookieConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/server/SecurityConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/bookie/storage/StorageConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/ledger/client/ClientConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/ledger/client/LedgerClients.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/ledger/metadata/Labels.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/ledger/metadata/MetadataUri.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/ledger/placement/PlacementConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/namespace/client/NamespaceConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/namespace/client/Namespaces.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/proxy/client/ProxyClientConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/stream/reader/ReaderConfig.java</sourceFileInclude>
-                    <sourceFileInclude>io/daybook/stream/writer/WriterConfig.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/src/main/java/io/daybook/ledger/*.java</sourceFileInclude>
+                    <sourceFileInclude>stream-api/src/main/java/io/daybook/stream/*.java</sourceFileInclude>
+                    <sourceFileInclude>namespace/src/main/java/io/daybook/namespace/*.java</sourceFileInclude>
+                    <sourceFileInclude>proxy/client/src/main/java/io/daybook/proxy/*.java</sourceFileInclude>
+                    <sourceFileInclude>testkit/src/main/java/io/daybook/testkit/*.java</sourceFileInclude>
+                    <sourceFileInclude>micrometer/src/main/java/io/daybook/micrometer/*.java</sourceFileInclude>
+                    <sourceFileInclude>admin/src/main/java/io/daybook/admin/AdminServer.java</sourceFileInclude>
+                    <sourceFileInclude>admin/src/main/java/io/daybook/admin/AdminToken.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/config/ConfigProblems.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/config/DataSize.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/error/Advice.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/error/DaybookException.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Counter.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Distribution.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Gauge.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/LastMinute.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Metrics.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Timer.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/seam/HostPort.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/seam/MetaException.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/seam/TransportException.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsConfig.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsException.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsMode.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsSettings.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/BookieException.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/access/AuthProvider.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/embedded/EmbeddedBookies.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/gc/GcConfig.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/journal/JournalConfig.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/repair/RepairConfig.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/server/AdminConfig.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/server/BookieConfig.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/server/SecurityConfig.java</sourceFileInclude>
+                    <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/storage/StorageConfig.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/src/main/java/io/daybook/ledger/client/ClientConfig.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/src/main/java/io/daybook/ledger/client/LedgerClients.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/src/main/java/io/daybook/ledger/metadata/Labels.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/src/main/java/io/daybook/ledger/metadata/MetadataUri.java</sourceFileInclude>
+                    <sourceFileInclude>ledger-core/src/main/java/io/daybook/ledger/placement/PlacementConfig.java</sourceFileInclude>
+                    <sourceFileInclude>namespace/src/main/java/io/daybook/namespace/client/NamespaceConfig.java</sourceFileInclude>
+                    <sourceFileInclude>namespace/src/main/java/io/daybook/namespace/client/Namespaces.java</sourceFileInclude>
+                    <sourceFileInclude>proxy/client/src/main/java/io/daybook/proxy/client/ProxyClientConfig.java</sourceFileInclude>
+                    <sourceFileInclude>stream-api/src/main/java/io/daybook/stream/reader/ReaderConfig.java</sourceFileInclude>
+                    <sourceFileInclude>stream-api/src/main/java/io/daybook/stream/writer/WriterConfig.java</sourceFileInclude>
                   </sourceFileIncludes>
                   <additionalDependencies>
                     <additionalDependency>
                       <groupId>org.junit.jupiter</groupId>
                       <artifactId>junit-jupiter-api</artifactId>
                       <version>${junit.version}</version>
+                    </additionalDependency>
+                    <additionalDependency>
+                      <groupId>org.junit.platform</groupId>
+                      <artifactId>junit-platform-commons</artifactId>
+                      <version>${junit.platform.version}</version>
+                    </additionalDependency>
+                    <additionalDependency>
+                      <groupId>org.apiguardian</groupId>
+                      <artifactId>apiguardian-api</artifactId>
+                      <version>1.1.2</version>
                     </additionalDependency>
                   </additionalDependencies>
                 </configuration>

@@ -104,7 +104,7 @@ class PackagedTest {
 
     @Test
     void theJavadocSiteCoversExactlyTheApi() throws IOException {
-        List<String> sources = Pattern.compile("<sourceFileInclude>(.*)\\.java<")
+        List<String> sources = Pattern.compile("<sourceFileInclude>.*/src/main/java/(.*)\\.java<")
                 .matcher(Files.readString(Path.of("pom.xml")))
                 .results()
                 .map(match -> match.group(1).replace('/', '.'))
