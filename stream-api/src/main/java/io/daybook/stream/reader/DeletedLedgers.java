@@ -11,9 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the missing ledger of a closed segment means lost records. Truncation and rewrites remove a ledger
- * from the stream's metadata before they delete it, so it is lost only if a read that starts afterwards still lists it.
- * Belongs to the reader's loop.
+ * Decides whether the missing ledger of a closed segment means that records are lost. Truncation and rewrites remove a
+ * ledger from the stream's metadata before they delete it. The ledger is therefore lost only if the metadata still
+ * lists it in a read that started after the ledger was found missing.
+ *
+ * <p>Thread safety: confined to the reader's loop.
  */
 final class DeletedLedgers {
     private static final Logger LOG = LoggerFactory.getLogger(DeletedLedgers.class);
@@ -29,10 +31,11 @@ final class DeletedLedgers {
         this.timeout = timeout;
     }
 
-    /** Notes that the ledger of {@code segment} was not found. Returns true if it is lost, false to try again. */
+    /** Reports that the ledger of {@code segment} was not found. Returns true if it is lost, or false to retry. */
     boolean confirmLoss(SegmentInfo segment) {
         if (segment.state() != SegmentInfo.State.CLOSED) {
-            return false; // it may be empty, and its writer may replace it
+            // The segment may be empty, in which case its writer may replace the ledger.
+            return false;
         }
         if (segment.ledger().equals(stillListed)) {
             return true;

@@ -10,13 +10,15 @@ import io.daybook.stream.record.RecordFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the last entry of a ledger whose batch starts at or before an offset: by interpolation, and by halving once that has not helped four times.
- * Belongs to the reader's loop.
+ * Finds the last entry of a ledger whose batch starts at or before a given offset. Uses interpolation search for the
+ * first four probes, and binary search after that.
+ *
+ * <p>Thread safety: confined to the reader's loop.
  */
 final class EntrySearch {
     private static final int INTERPOLATIONS_MAX = 4;
 
-    /** How many entries without records usually end a ledger: a no-op, a producer snapshot and the end marker. */
+    /** The usual number of control entries at the end of a ledger: a no-op, a producer snapshot and the end marker. */
     static final int TRAILING_ENTRIES = 3;
 
     private final LedgerReader reader;
@@ -25,10 +27,13 @@ final class EntrySearch {
     private final long lastEntry;
     private final Promise<Long> found;
 
-    private long low; // starts at or before the offset
+    // An entry that starts at or before the offset.
+    private long low;
     private long lowOffset;
-    private long high; // starts after the offset, or does not exist
-    private long highOffset = -1; // unknown
+    // An entry that starts after the offset, or one past the last entry.
+    private long high;
+    // The first offset of the high entry, or -1 if it has not been read.
+    private long highOffset = -1;
     private int probes;
 
     EntrySearch(LedgerReader reader, Loop loop, long startOffset, long lastEntry, long offset) {
@@ -41,7 +46,7 @@ final class EntrySearch {
         this.high = lastEntry + 1;
     }
 
-    /** Fails as reads of the ledger do; a hint outside the ledger is ignored. */
+    /** Starts the search at the entry {@code hint}, if that is within the ledger. Fails if a ledger read fails. */
     Promise<Long> start(long hint) {
         if (hint > low && hint < high) {
             probe(hint);
@@ -58,7 +63,8 @@ final class EntrySearch {
         }
         long guess = low + (high - low) / 2;
         if (highOffset < 0) {
-            guess = high - 1; // the last entry tells the slope, and is the likeliest place
+            // Probe the last entry first: it is the most likely match, and interpolation needs its offset.
+            guess = high - 1;
         } else if (probes < INTERPOLATIONS_MAX && highOffset > lowOffset) {
             double share = (double) (offset - lowOffset) / (highOffset - lowOffset);
             guess = low + (long) (share * (high - low));
@@ -74,7 +80,8 @@ final class EntrySearch {
         probes++;
         Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
             if (unreadable(failure) && reader.closed() && lastEntry - entry < TRAILING_ENTRIES) {
-                high = entry; // if the offset is in or after this entry, the reader fails when it gets there
+                // Skip the unreadable trailing entry. If the offset is in or after it, the reader fails there later.
+                high = entry;
                 step();
                 return;
             }

@@ -10,7 +10,12 @@ import io.daybook.stream.metadata.StreamMetadata;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the ledger of the next segment as soon as it is listed, so that a reader at the tail can go on in it while no metadata server answers. Belongs to the reader's loop. */
+/**
+ * Opens the ledger of the next segment as soon as the stream's metadata lists it. A reader at the tail can then
+ * continue in that segment during a ZooKeeper outage.
+ *
+ * <p>Thread safety: confined to the reader's loop.
+ */
 final class LedgerAhead {
     private final LedgerClient ledgers;
     private final OpenOptions options;
@@ -22,7 +27,7 @@ final class LedgerAhead {
         this.options = OpenOptions.DEFAULT.withLoop(loop);
     }
 
-    /** Gives up a ledger that {@code record} does not list any more. */
+    /** Closes the prefetched ledger if {@code record} no longer lists it. */
     void follow(StreamMetadata record) {
         LedgerId ready = ledger;
         if (ready != null && record.unended().stream().noneMatch(s -> s.ledger().equals(ready))) {
@@ -30,7 +35,7 @@ final class LedgerAhead {
         }
     }
 
-    /** Has the ledger ready that {@code record} lists as the next, if it does. */
+    /** Starts opening the ledger of the NEXT segment, if {@code record} has one. */
     void prepare(StreamMetadata record) {
         for (SegmentInfo segment : record.unended()) {
             if (segment.state() == SegmentInfo.State.NEXT && ledger == null) {
@@ -40,7 +45,7 @@ final class LedgerAhead {
         }
     }
 
-    /** A reader of {@code wanted}, the caller's to close. */
+    /** Returns a reader for {@code wanted}, reusing the prefetched one if it matches. The caller must close it. */
     CompletableFuture<LedgerReader> open(LedgerId wanted) {
         CompletableFuture<LedgerReader> ready = opened;
         if (ready == null || !wanted.equals(ledger) || ready.isCompletedExceptionally()) {

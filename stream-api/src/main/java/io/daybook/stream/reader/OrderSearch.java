@@ -18,8 +18,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first record whose timestamp, or txid, is at least some value. Neither ever decreases along a stream, so the record tells the segment, and halving it the
- * entry. Disturbs no writer. Belongs to the reader's loop.
+ * Finds the first record whose timestamp or transaction id (txid) is at least a given value. Both never decrease within
+ * a stream, so the metadata identifies the segment, and a binary search finds the entry. The search does not fence the
+ * writer.
+ *
+ * <p>Thread safety: confined to the reader's loop.
  */
 final class OrderSearch {
     private final StreamMetadata record;
@@ -39,9 +42,10 @@ final class OrderSearch {
     }
 
     /**
-     * The offset of that record; of the oldest one if all are behind the value, and the tail as far as it is committed if all are before it.
+     * Returns the offset of the first matching record. That is the head if all records match, and the committed tail if
+     * none does.
      *
-     * @param byTxid whether {@code value} is a txid, else a time in ms since the epoch
+     * @param byTxid true if {@code value} is a txid, false if it is a time in milliseconds since the epoch
      */
     static Promise<Long> find(StreamMetadata record, boolean byTxid, long value, LedgerClient ledgers, Loop loop) {
         OrderSearch search = new OrderSearch(record, byTxid, value, ledgers, loop);
@@ -62,7 +66,11 @@ final class OrderSearch {
         return byTxid ? header.lastTxid() : header.timestamp();
     }
 
-    /** Looks into {@code segments}, the last ones of the stream; {@code end} is where those before end, as far as that is known. */
+    /**
+     * Searches the remaining segments of the stream in order.
+     *
+     * @param end the known end offset of the preceding segments
+     */
     private void look(List<SegmentInfo> segments, long end) {
         if (segments.isEmpty()) {
             answer(end);
@@ -81,7 +89,8 @@ final class OrderSearch {
                     }
                     long last = segment.ended() ? segment.lastEntry() : reader.lastAddConfirmed();
                     halve(reader, 0, last + 1, last + 1, end, (entry, behind) -> {
-                        if (entry == null) { // everything in it is before the value
+                        if (entry == null) {
+                            // No record in this segment matches.
                             reader.close();
                             look(segments.subList(1, segments.size()), behind);
                         } else {
@@ -99,11 +108,19 @@ final class OrderSearch {
     }
 
     private interface Halved {
-        /** @param entry the first that reaches the value, or null if none does; then {@code end} is the offset behind the last */
+        /**
+         * Receives the result of a binary search.
+         *
+         * @param entry the first entry that contains a match, or null if there is none
+         * @param end if there is no match, the offset after the last entry
+         */
         void done(@Nullable Long entry, long end);
     }
 
-    /** Finds the first entry from {@code low} on that reaches the value; {@code high} does, or is {@code missing}. */
+    /**
+     * Finds the first matching entry in {@code [low, high]}. The entry {@code high} is known to match, unless it equals
+     * {@code missing}, which is one past the last entry.
+     */
     private void halve(LedgerReader reader, long low, long high, long missing, long end, Halved then) {
         if (low >= high) {
             then.done(high == missing ? null : high, end);
@@ -132,12 +149,12 @@ final class OrderSearch {
         });
     }
 
-    /** The offset of the first record of {@code entry} that reaches the value. */
+    /** Returns the offset of the first matching record in {@code entry}. */
     private Promise<Long> scan(LedgerReader reader, long entry) {
         Promise<Long> offset = loop.promise();
         Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
             if (entries == null) {
-                offset.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
+                offset.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
                 return;
             }
             try (entries;
@@ -171,7 +188,7 @@ final class OrderSearch {
             found.completeExceptionally(new StreamException.Unavailable(
                     StreamException.Outcome.NOT_APPLIED,
                     "stream %s could not be searched: %s"
-                            .formatted(record.name(), failure == null ? "no answer" : failure.getMessage()),
+                            .formatted(record.name(), failure == null ? "no response" : failure.getMessage()),
                     failure instanceof LedgerException ? failure : null));
         }
     }

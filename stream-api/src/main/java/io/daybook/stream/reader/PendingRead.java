@@ -5,7 +5,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.stream.Records;
 import org.jspecify.annotations.Nullable;
 
-/** Who waits for records, and how many it wants at most. Belongs to the reader's loop. */
+/** A read request that is waiting for records, with its size limits. Confined to the reader's loop. */
 final class PendingRead {
     final Promise<Records> promise;
     final int maxRecords;
@@ -18,12 +18,12 @@ final class PendingRead {
         this.maxBytes = maxBytes;
     }
 
-    /** Ends the wait by {@code timer}, unless an answer comes first. */
+    /** Sets the timer that ends the wait. It is cancelled when the read completes. */
     void limit(Loop.Timer ends) {
         timer = ends;
     }
 
-    /** False if the caller gave up first. */
+    /** Completes the read. Returns false if the caller has already cancelled it. */
     boolean answer(Records records) {
         stopTimer();
         return promise.complete(records);

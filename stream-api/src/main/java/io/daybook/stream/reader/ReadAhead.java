@@ -14,9 +14,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps batches ready ahead of the consumer, bounded in bytes and in number, by asking the cursor for the next ones as soon as a quarter of the room is
- * free, and hands their records out. A batch is decoded when its turn comes, since its bytes are smaller than its records. Owns the batches. Belongs to the
- * reader's loop.
+ * Prefetches batches for one reader and hands out their records. The buffer is limited in bytes and in batches, and the
+ * next fetch starts when a quarter of it is free. A batch is decoded only when the consumer reaches it, because it is
+ * smaller in encoded form.
+ *
+ * <p>Owns the buffered batches. Thread safety: confined to the reader's loop.
  */
 final class ReadAhead {
     private static final int QUARTERS = 4;
@@ -30,18 +32,30 @@ final class ReadAhead {
     private @Nullable SegmentCursor cursor;
     private boolean fetching;
     private final ArrayDeque<RecordBatch> batches = new ArrayDeque<>();
-    private long bytes; // of them
-    private long position; // offset after the last batch that was fetched
-    private final ArrayDeque<Gap> gaps = new ArrayDeque<>(0); // between batches, or behind the last
+    // The total size of the buffered batches.
+    private long bytes;
+    // The offset after the last fetched batch.
+    private long position;
+    // Skipped offset ranges between the buffered batches, or after the last one.
+    private final ArrayDeque<Gap> gaps = new ArrayDeque<>(0);
 
-    private final ArrayDeque<StoredBatch> putBack = new ArrayDeque<>(0); // taken, but not delivered
-    private List<ReadRecord> records = List.of(); // of the batch being taken
-    private int taken; // of them
-    private long offset; // of the next record to be taken
-    private long segment; // of the last record taken
+    // Batches that were taken for a read that was then cancelled.
+    private final ArrayDeque<StoredBatch> putBack = new ArrayDeque<>(0);
+    // The decoded records of the current batch.
+    private List<ReadRecord> records = List.of();
+    // The number of those records that have been taken.
+    private int taken;
+    // The offset of the next record to take.
+    private long offset;
+    // The segment of the last record taken.
+    private long segment;
     private @Nullable StreamException refusal;
 
-    /** Starts at {@code offset}; goes on behind what is {@code skipped}. */
+    /**
+     * Creates a buffer that starts at {@code offset}.
+     *
+     * @param skipped the kinds of gap to skip instead of failing
+     */
     ReadAhead(
             ReaderConfig config,
             Loop loop,
@@ -58,27 +72,27 @@ final class ReadAhead {
         this.offset = offset;
     }
 
-    /** Told on the loop. */
+    /** Callbacks, invoked on the reader's loop. */
     interface Listener {
         void onReady();
 
-        /** The cursor's segment has no more; another cursor is needed. */
+        /** Called when the cursor has reached the end of its segment. The listener must provide the next cursor. */
         void onEnded(SegmentCursor cursor);
 
-        /** A fetch failed; the cursor was closed. */
+        /** Called when a fetch has failed. The cursor is already closed. */
         void onFailed(SegmentCursor cursor, Throwable failure);
     }
 
     // ---- fetching
 
-    /** Reads on from {@code next}, which is taken over. */
+    /** Continues fetching from {@code next}, and takes ownership of it. */
     void use(SegmentCursor next) {
         drop();
         cursor = next;
         fill();
     }
 
-    /** Closes the cursor; what is ready stays. */
+    /** Closes the current cursor. Buffered batches are kept. */
     void drop() {
         SegmentCursor old = cursor;
         cursor = null;
@@ -88,14 +102,13 @@ final class ReadAhead {
         }
     }
 
-    /** Asks for more if there is room. */
+    /** Starts a fetch if enough of the buffer is free. */
     void fill() {
         SegmentCursor from = cursor;
         if (from == null || fetching) {
             return;
         }
-        // in quarters: one is on its way while those before it are consumed, and none is a handful of entries that
-        // happened to fit
+        // Fetch a quarter at a time. One fetch is then in flight while earlier ones are consumed, and no fetch is tiny.
         long bytesAtOnce = Math.max(1, config.readAheadSize().bytes() / QUARTERS);
         int entriesAtOnce = Math.max(1, config.readAheadEntries() / QUARTERS);
         boolean room = config.readAheadSize().bytes() - bytes >= bytesAtOnce
@@ -105,7 +118,8 @@ final class ReadAhead {
         }
         fetching = true;
         Futures.whenDone(from.fetch(entriesAtOnce, bytesAtOnce, config.pollTimeout()), loop, (chunk, failure) -> {
-            if (from != cursor) { // dropped meanwhile
+            if (from != cursor) {
+                // The cursor was replaced while the fetch was in flight.
                 if (chunk != null) {
                     chunk.batches().forEach(RecordBatch::close);
                 }
@@ -118,7 +132,8 @@ final class ReadAhead {
                 return;
             }
             for (RecordBatch batch : chunk.batches()) {
-                if (batch.header().baseOffset() > position) { // what was between cannot be read
+                if (batch.header().baseOffset() > position) {
+                    // The cursor has skipped unreadable entries.
                     skip(batch.header().baseOffset(), chunk.missing());
                 }
                 batches.add(batch);
@@ -131,7 +146,8 @@ final class ReadAhead {
                 listener.onReady();
             }
             if (from != cursor) {
-                return; // the listener closed us
+                // The listener has closed or replaced the cursor.
+                return;
             }
             if (chunk.ended()) {
                 drop();
@@ -147,7 +163,7 @@ final class ReadAhead {
         return cursor;
     }
 
-    /** Goes on at offset {@code to}: nothing before it can be fetched. */
+    /** Records a gap up to offset {@code to}, and continues fetching there. */
     void skip(long to, Gap.Reason reason) {
         gaps.add(new Gap(position, to, reason));
         position = to;
@@ -158,14 +174,17 @@ final class ReadAhead {
         metrics.ahead.add(more);
     }
 
-    /** Offset after everything that was fetched. */
+    /** Returns the offset after the last fetched batch. */
     long position() {
         return position;
     }
 
-    // ---- taking
+    // ---- consuming
 
-    /** The next records that are ready, possibly none: up to {@code maxRecords}, or to the one that reaches {@code maxBytes}. */
+    /**
+     * Takes buffered records, possibly none. Stops at a gap, at {@code maxRecords}, or after the record that reaches
+     * {@code maxBytes}.
+     */
     List<ReadRecord> take(int maxRecords, long maxBytes) {
         List<ReadRecord> out = new ArrayList<>();
         long size = 0;
@@ -178,7 +197,10 @@ final class ReadAhead {
         return out;
     }
 
-    /** The next batches that are ready as they are stored, up to the one that reaches {@code maxBytes}. A reader takes either these or records. */
+    /**
+     * Takes buffered batches without decoding them, stopping after the batch that reaches {@code maxBytes}. A reader
+     * uses either this method or {@link #take}, never both.
+     */
     List<StoredBatch> takeStored(long maxBytes) {
         List<StoredBatch> out = new ArrayList<>();
         long size = 0;
@@ -199,7 +221,11 @@ final class ReadAhead {
         }
     }
 
-    /** As {@link #putBack}, for batches; {@code before} is the offset before they were taken. */
+    /**
+     * Returns batches to the buffer after a cancelled read.
+     *
+     * @param before the offset before they were taken
+     */
     void putBackStored(List<StoredBatch> undelivered, long before) {
         for (int i = undelivered.size() - 1; i >= 0; i--) {
             putBack.addFirst(undelivered.get(i));
@@ -207,7 +233,7 @@ final class ReadAhead {
         offset = undelivered.isEmpty() ? offset : before;
     }
 
-    /** The gaps that follow the last record taken, which count as taken from now on. */
+    /** Takes the gaps that directly follow the last record taken, and advances the offset past them. */
     List<Gap> takeGaps() {
         if (!atGap()) {
             return List.of();
@@ -250,7 +276,7 @@ final class ReadAhead {
         return false;
     }
 
-    /** Has {@code undelivered} and the gaps before them, which were taken last and reached nobody, taken again. */
+    /** Returns the most recently taken records, and the gaps before them, to the buffer after a cancelled read. */
     void putBack(List<Gap> before, List<ReadRecord> undelivered) {
         for (int i = before.size() - 1; i >= 0; i--) {
             gaps.addFirst(before.get(i));
@@ -266,23 +292,23 @@ final class ReadAhead {
         offset = before.isEmpty() ? undelivered.get(0).offset() : before.get(0).from();
     }
 
-    /** Why the batch behind the last record taken cannot be decoded, or null; nothing behind it is delivered. */
+    /** Returns the error from decoding the next batch, or null. No record is delivered after such an error. */
     @Nullable
     StreamException refusal() {
         return refusal;
     }
 
-    /** Offset of the next record to be taken. */
+    /** Returns the offset of the next record to take. */
     long offset() {
         return offset;
     }
 
-    /** Segment of the last record taken, as a hint. */
+    /** Returns the segment of the last record taken, as a hint for position tokens. */
     long segment() {
         return segment;
     }
 
-    /** Forgets everything that was not taken. */
+    /** Closes the cursor and releases all buffered batches. */
     void close() {
         drop();
         batches.forEach(RecordBatch::close);

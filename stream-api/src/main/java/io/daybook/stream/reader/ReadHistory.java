@@ -5,18 +5,21 @@ import io.daybook.stream.metadata.StreamMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers which segments a reader's position rests on. After a metadata restore, the same offsets can belong to other
- * records, so a reader that continued would skip them. Belongs to the reader's loop.
+ * Detects that a metadata restore has invalidated a reader's position. After a restore, the same offsets can be
+ * assigned to different records, and a reader that continued would skip those. This class remembers the segments that
+ * the reader has read, and compares each new version of the metadata with them.
+ *
+ * <p>Thread safety: confined to the reader's loop.
  */
 final class ReadHistory {
 
     /** How a version of the stream's metadata relates to the previous one. */
     enum Change {
-        /** It lacks nothing. */
+        /** The new version contains all known segments. */
         CONTINUED,
-        /** It has lost segments, but none before the reader's position. */
+        /** Segments are missing, but only after the reader's position. */
         LOST_AHEAD,
-        /** It has lost records before the reader's position. */
+        /** Records before the reader's position are missing. */
         LOST_BEHIND
     }
 
@@ -34,7 +37,7 @@ final class ReadHistory {
         fetchedEnd = end;
     }
 
-    /** Compares {@code newer}, which was read after all earlier versions, with the previous one, and remembers it. */
+    /** Compares {@code newer} with the previous version and remembers it. It must have been read after that version. */
     Change update(StreamMetadata newer, long position) {
         StreamMetadata before = known;
         known = newer;

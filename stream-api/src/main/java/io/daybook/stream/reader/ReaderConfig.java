@@ -6,14 +6,15 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How this process reads streams.
+ * The settings of the stream readers of a client. Durations below one millisecond are rounded up to one.
  *
- * @param readAheadSize bytes of batches kept ready per reader
- * @param readAheadEntries batches kept ready per reader; a bound on objects, while the bytes are what is meant to limit
- * @param pollTimeout how long a bookie may hold a question for the next entry
- * @param refreshInterval how often the record is read again while no segment holds the next offset
- * @param stallCheck after so long without progress a reader looks whether it has missed something
- * @param stallLimit so many fruitless checks make a stalled reader
+ * @param readAheadSize the maximum number of bytes prefetched per reader
+ * @param readAheadEntries the maximum number of batches prefetched per reader; this limits the number of objects when
+ *     batches are small
+ * @param pollTimeout how long a bookie may hold a long poll for the next entry
+ * @param refreshInterval how often the stream's metadata is reread while no segment contains the next offset
+ * @param stallCheck how long a reader waits without progress before it checks for missed changes
+ * @param stallLimit the number of unsuccessful checks after which a read fails as stalled
  */
 public record ReaderConfig(
         DataSize readAheadSize,
@@ -30,20 +31,25 @@ public record ReaderConfig(
             DataSize.mebibytes(8), 4_000, Duration.ofSeconds(10), Duration.ofSeconds(5), Duration.ofSeconds(15), 5);
 
     public ReaderConfig {
-        Objects.requireNonNull(readAheadSize, "the read-ahead size is missing");
-        Check.argument(stallLimit >= 0, "a reader cannot check %s times", stallLimit);
+        Objects.requireNonNull(readAheadSize, "readAheadSize must not be null");
+        Check.argument(stallLimit >= 0, "stallLimit must not be negative, but is %s", stallLimit);
         pollTimeout = checked(pollTimeout);
         refreshInterval = checked(refreshInterval);
         stallCheck = checked(stallCheck);
     }
 
-    /** Less than a millisecond counts as one. */
+    /** Checks the range of a duration, and rounds it up to one millisecond. */
     private static Duration checked(Duration time) {
         Check.argument(
-                !time.isNegative() && time.compareTo(LONGEST) <= 0, "a time of %s is outside 0 to 100 years", time);
+                !time.isNegative() && time.compareTo(LONGEST) <= 0, "a duration must be between 0 and 100 years, but is %s", time);
         return time.compareTo(SHORTEST) < 0 ? SHORTEST : time;
     }
 
+    /**
+     * Returns a copy with a different read-ahead size.
+     *
+     * @param next the maximum number of bytes prefetched per reader
+     */
     public ReaderConfig withReadAheadSize(DataSize next) {
         return new ReaderConfig(next, readAheadEntries, pollTimeout, refreshInterval, stallCheck, stallLimit);
     }

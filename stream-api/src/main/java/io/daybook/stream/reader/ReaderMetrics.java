@@ -5,20 +5,20 @@ import io.daybook.base.metrics.Gauge;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
 
-/** What the stream readers of one loop count. Belongs to that loop. */
+/** The metrics of the stream readers on one loop. Confined to that loop. */
 final class ReaderMetrics {
     private final Timer lag;
 
-    /** Readers that are open. */
+    /** The number of open readers. */
     final Gauge readers;
 
-    /** Bytes of batches that were read ahead and not delivered yet. */
+    /** The bytes that have been prefetched but not yet delivered. */
     final Gauge ahead;
 
-    /** Reads answered at once with what was read ahead. */
+    /** Reads that were served immediately from prefetched records. */
     final Counter ready;
 
-    /** Reads that had to wait. */
+    /** Reads that had to wait for records. */
     final Counter awaited;
 
     ReaderMetrics(Metrics metrics) {
@@ -29,7 +29,9 @@ final class ReaderMetrics {
         this.awaited = metrics.counter("daybook.stream.reads", "records", "awaited");
     }
 
-    /** A reader got records that had been appended {@code millis} before, by the clocks of writer and reader. */
+    /**
+     * Records the time from an append to its arrival at a reader, measured with the writer's and the reader's clocks.
+     */
     void arrived(long millis) {
         lag.record(millis * 1_000_000);
     }

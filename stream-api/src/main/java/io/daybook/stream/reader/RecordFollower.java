@@ -11,8 +11,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a reader's copy of its stream's record fresh: when the watch says so, when asked, and now and then while the reader has nothing to read. One read
- * is under way at a time; who asks meanwhile gets another after it. Belongs to the reader's loop.
+ * Keeps a reader's copy of the stream's metadata up to date. The metadata is reread when its watch fires, on request,
+ * and periodically while the reader has no segment to read. At most one read is in flight; a request during a read
+ * causes one more read afterwards.
+ *
+ * <p>Thread safety: confined to the reader's loop.
  */
 final class RecordFollower {
     private final StreamRecords records;
@@ -24,7 +27,8 @@ final class RecordFollower {
     private MetaStore.@Nullable Watch watch;
     private boolean reading;
     private boolean readAgain;
-    private boolean refreshing; // a timer will read it again
+    // Whether a delayed reload is scheduled.
+    private boolean refreshing;
     private boolean closed;
 
     RecordFollower(StreamRecords records, Loop loop, Duration patience, StreamMetadata record, Listener listener) {
@@ -35,25 +39,26 @@ final class RecordFollower {
         this.listener = listener;
     }
 
-    /** Told on the loop, not after {@link #close}. */
+    /** Callbacks, invoked on the reader's loop. None is invoked after {@link #close}. */
     interface Listener {
         void onRecord(StreamMetadata newer);
 
-        /** The record could not be read; what is known stays. */
+        /** Called when a read has failed. The previous metadata remains in use. */
         void onUnread(@Nullable Throwable failure);
     }
 
     void start() {
         watch = records.watch(this::reload);
-        reload(); // it may have changed before the watch was there
+        // The metadata may have changed before the watch was registered.
+        reload();
     }
 
-    /** The record as last read. */
+    /** Returns the most recently read metadata. */
     StreamMetadata record() {
         return record;
     }
 
-    /** Reads the record again. */
+    /** Rereads the metadata. */
     void reload() {
         if (closed) {
             return;
@@ -81,7 +86,7 @@ final class RecordFollower {
         });
     }
 
-    /** Reads the record again after {@code pause}, if {@code wanted} then. */
+    /** Rereads the metadata after {@code pause}, if {@code wanted} is still true then. */
     void reloadLater(Duration pause, BooleanSupplier wanted) {
         if (refreshing) {
             return;

@@ -21,8 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place in one segment: which ledger, which entry. Delivers its batches in order, each checked to be the one that must follow. Belongs to the
- * reader's loop; at most one {@link #fetch} at a time.
+ * Reads the batches of one segment in order, and verifies that their offsets are contiguous.
+ *
+ * <p>Thread safety: confined to the reader's loop. At most one {@link #fetch} may be in flight.
  */
 final class SegmentCursor implements AutoCloseable {
     private final StreamId stream;
@@ -31,13 +32,17 @@ final class SegmentCursor implements AutoCloseable {
 
     private SegmentInfo segment;
     private long nextEntry;
-    private long position; // offset the next batch must start at; of the first batch, at or before
+    // The offset at which the next batch must start. The first batch may start before it.
+    private long position;
     private boolean positioned;
     private boolean ended;
-    private @Nullable Promise<Chunk> waiting; // for an entry that is not committed yet
+    // The fetch that is long-polling for the next entry to be committed.
+    private @Nullable Promise<Chunk> waiting;
     private final Set<Gap.Reason> skipped;
-    private Gap.@Nullable Reason missing; // why entries before the next batch were passed over, or null if none were
-    // Entries; halved each time that some entry of a range is lost, until it is found
+    // Why entries before the next batch were skipped, or null if none were.
+    private Gap.@Nullable Reason missing;
+    // The maximum number of entries per read. It is halved after each failed range read, to locate the unreadable
+    // entry.
     private int rangeMax = Integer.MAX_VALUE;
 
     private SegmentCursor(
@@ -56,11 +61,11 @@ final class SegmentCursor implements AutoCloseable {
     }
 
     /**
-     * Reads {@code segment} from the entry on that holds {@code offset}.
+     * Opens a cursor at the entry of {@code segment} that contains {@code offset}.
      *
-     * @param ledger the segment's, which the cursor closes
-     * @param entryHint entry to try first, or −1
-     * @param skipped reasons for which entries are passed over
+     * @param ledger the segment's ledger; the cursor closes it
+     * @param entryHint the entry to try first, or -1
+     * @param skipped the kinds of gap to skip instead of failing
      */
     static Promise<SegmentCursor> open(
             CompletableFuture<LedgerReader> ledger,
@@ -85,7 +90,8 @@ final class SegmentCursor implements AutoCloseable {
             EntrySearch search = new EntrySearch(reader, loop, segment.startOffset(), cursor.lastEntry(), offset);
             Futures.whenDone(search.start(entryHint), loop, (entry, unfound) -> {
                 if (entry == null && cursor.passesOver(unfound)) {
-                    opened.complete(cursor); // from its first entry on
+                    // The search hit a damaged entry that may be skipped, so scan from the first entry.
+                    opened.complete(cursor);
                 } else if (entry == null) {
                     cursor.close();
                     opened.completeExceptionally(unfound == null ? new IllegalStateException() : unfound);
@@ -99,11 +105,11 @@ final class SegmentCursor implements AutoCloseable {
     }
 
     /**
-     * Some batches.
+     * The result of a fetch.
      *
-     * @param batches data batches in order; the receiver closes them
-     * @param ended whether nothing will follow in this segment
-     * @param missing why offsets between or before the batches are missing, if they are
+     * @param batches the data batches in order; the receiver must close them
+     * @param ended whether the end of the segment has been reached
+     * @param missing the reason for any gap before or between the batches
      */
     record Chunk(List<RecordBatch> batches, boolean ended, Gap.Reason missing) {
         Chunk(List<RecordBatch> batches, boolean ended) {
@@ -112,8 +118,10 @@ final class SegmentCursor implements AutoCloseable {
     }
 
     /**
-     * The next batches, up to {@code countMax} and about {@code bytesMax}; waits up to {@code wait} for one to be committed. An empty chunk that has not
-     * ended means: ask again. Fails with LedgerException, or StreamException for batches that may not be delivered.
+     * Fetches up to {@code countMax} batches and about {@code bytesMax} bytes. At the tail, waits up to {@code wait}
+     * for a batch to be committed. If the result is empty and has not ended, the caller should fetch again.
+     *
+     * <p>Fails with a {@code LedgerException} if the read fails, or a {@code StreamException} if a batch is invalid.
      */
     Promise<Chunk> fetch(int countMax, long bytesMax, Duration wait) {
         Promise<Chunk> chunk = loop.promise();
@@ -124,7 +132,8 @@ final class SegmentCursor implements AutoCloseable {
             waiting = chunk;
             Futures.whenDone(reader.poll(nextEntry, wait), loop, (poll, failure) -> {
                 LedgerEntry along = poll == null ? null : poll.entry();
-                if (waiting != chunk) { // the record has told the end meanwhile
+                if (waiting != chunk) {
+                    // The metadata has reported the segment's end during the poll.
                     if (along != null) {
                         along.close();
                     }
@@ -138,7 +147,7 @@ final class SegmentCursor implements AutoCloseable {
                 }
             });
         } else {
-            // up to the recorded end, whatever a bookie believes to be confirmed
+            // Read up to the end recorded in the metadata, even if the bookies report a lower LAC.
             boolean single = nextEntry > reader.lastAddConfirmed() || rangeMax == 1;
             int count = single ? 1 : (int) Math.min(Math.min(countMax, rangeMax), last - nextEntry + 1);
             var entries = single
@@ -149,7 +158,8 @@ final class SegmentCursor implements AutoCloseable {
                     rangeMax = rangeMax < countMax ? 2 * rangeMax : Integer.MAX_VALUE;
                     accept(read.entries(), chunk);
                 } else if (EntrySearch.unreadable(failure) && segment.ended() && position >= segment.endOffset()) {
-                    chunk.complete(new Chunk(List.of(), true)); // only entries without records remain
+                    // All records have been read, and only control entries remain.
+                    chunk.complete(new Chunk(List.of(), true));
                 } else if (EntrySearch.unreadable(failure) && count > 1 && reachesTrailingEntries(count)) {
                     rangeMax = count / 2;
                     chunk.complete(new Chunk(List.of(), false));
@@ -173,7 +183,7 @@ final class SegmentCursor implements AutoCloseable {
                 || failure instanceof StreamException.Corrupt && skipped.contains(Gap.Reason.CORRUPT);
     }
 
-    /** Some of the next {@code count} entries are lost: finds out which, and leaves them out. */
+    /** Handles a read of {@code count} entries of which some are lost: narrows the range, or skips a single entry. */
     private void passOverLost(int count) {
         if (count == 1) {
             missing = Gap.Reason.LOST;
@@ -183,12 +193,12 @@ final class SegmentCursor implements AutoCloseable {
         }
     }
 
-    /** Asks the bookies whether there is more than this cursor has seen. */
+    /** Asks the bookies whether they have confirmed entries that this cursor has not fetched. */
     CompletableFuture<Boolean> behind() {
         return reader.readLastAddConfirmed().thenApply(confirmed -> confirmed >= nextEntry);
     }
 
-    /** What the record says of this segment now; with the end known, nobody waits for bookies to tell of it. */
+    /** Applies newer metadata of this segment. If the segment has ended, a pending long poll completes immediately. */
     void update(SegmentInfo newer) {
         segment = newer;
         Promise<Chunk> waits = waiting;
@@ -202,7 +212,7 @@ final class SegmentCursor implements AutoCloseable {
         return segment;
     }
 
-    /** Entry that will be fetched next. */
+    /** Returns the id of the next entry to fetch. */
     long nextEntry() {
         return nextEntry;
     }
@@ -243,11 +253,15 @@ final class SegmentCursor implements AutoCloseable {
         } else if (batches.isEmpty()) {
             chunk.completeExceptionally(refused);
         } else {
-            chunk.complete(new Chunk(batches, false)); // the good ones first; the bad one is met again
+            // Deliver the valid batches first. The next fetch reads the invalid one again and fails.
+            chunk.complete(new Chunk(batches, false));
         }
     }
 
-    /** Adds the batch of {@code entry} to {@code batches} if it is to be delivered. Takes the entry over, also when it throws. */
+    /**
+     * Validates {@code entry} and adds its batch to {@code batches} if it has records to deliver. Takes ownership of
+     * the entry, even if it throws.
+     */
     private void take(LedgerEntry entry, List<RecordBatch> batches) {
         RecordBatch batch = RecordBatch.parse(entry.payload());
         boolean delivered = false;
@@ -262,14 +276,14 @@ final class SegmentCursor implements AutoCloseable {
         }
     }
 
-    /** Whether the batch is to be delivered; fails if it is damaged or does not belong here. */
+    /** Returns whether the batch has records to deliver. Throws if it is corrupt or out of sequence. */
     private boolean check(RecordBatch batch, long entry) {
         BatchHeader header = batch.header();
         boolean follows = (positioned ? header.baseOffset() == position : header.baseOffset() <= position)
                 || missing != null && header.baseOffset() > position;
         @Nullable String wrong = null;
         if (header.streamId() != stream.value() || header.seq() != segment.seq() || entry != nextEntry) {
-            wrong = "belongs elsewhere";
+            wrong = "belongs to another stream, segment or entry";
         } else if (!follows) {
             wrong = "does not continue at offset " + position;
         }
@@ -277,11 +291,11 @@ final class SegmentCursor implements AutoCloseable {
             ControlRecord control = batch.control();
             if (control instanceof ControlRecord.SegmentStart start
                     && start.from().nextOffset() != header.baseOffset()) {
-                wrong = "contradicts itself";
+                wrong = "is a segment start with an inconsistent offset";
             }
             ended |= control instanceof ControlRecord.SegmentEnd || control instanceof ControlRecord.Seal;
         } else if (wrong == null && entry == 0) {
-            wrong = "stands where the segment's start must be";
+            wrong = "is a data batch, but a segment must begin with a start marker";
         }
         if (wrong != null) {
             throw new StreamException.Corrupt(
@@ -290,7 +304,8 @@ final class SegmentCursor implements AutoCloseable {
                     null);
         }
         if (header.endOffset() <= position && !positioned) {
-            return false; // before the place that was asked for
+            // The batch ends before the requested offset.
+            return false;
         }
         positioned |= !header.control() || header.baseOffset() >= position;
         missing = header.control() ? missing : null;

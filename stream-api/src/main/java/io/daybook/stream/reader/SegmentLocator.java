@@ -7,15 +7,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which segment holds an offset, by the record and by what this reader has seen end. Asking by offset makes late, repeated and lost news of the record
- * harmless. Belongs to the reader's loop.
+ * Finds the segment that contains an offset, using the stream's metadata and the segment ends that this reader has
+ * seen. Because the lookup is by offset, late, duplicate and missed metadata notifications are harmless.
+ *
+ * <p>Thread safety: confined to the reader's loop.
  */
 final class SegmentLocator {
     private static final int REMEMBERED_MAX = 64;
 
-    private final TreeMap<Long, Long> exhausted = new TreeMap<>(); // segment to the offset it ended at
+    // The end offset of each segment that was read to its end, by sequence number.
+    private final TreeMap<Long, Long> exhausted = new TreeMap<>();
 
-    /** Nothing follows in segment {@code seq}. */
+    /** Records that segment {@code seq} ends at offset {@code end}. */
     void exhausted(long seq, long end) {
         exhausted.put(seq, end);
         if (exhausted.size() > REMEMBERED_MAX) {
@@ -24,12 +27,12 @@ final class SegmentLocator {
         }
     }
 
-    /** Forgets which segments have ended, because their numbers can be used again. */
+    /** Forgets the known segment ends. After a metadata restore, sequence numbers can be reused. */
     void reset() {
         exhausted.clear();
     }
 
-    /** The segment to read {@code offset} from, or null if none is known yet. */
+    /** Returns the segment that contains {@code offset}, or null if none is known yet. */
     @Nullable
     SegmentInfo locate(StreamMetadata record, long offset) {
         @Nullable SegmentInfo before = null;
@@ -47,7 +50,7 @@ final class SegmentLocator {
         return null;
     }
 
-    /** Whether all before a NEXT segment is known to end at or before {@code offset}. */
+    /** Returns whether the segments before a NEXT segment are known to end at or before {@code offset}. */
     private boolean endsBy(StreamMetadata record, @Nullable SegmentInfo before, long offset) {
         if (before == null) {
             return record.endOfEnded() <= offset;

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Opens readers of streams and finds tails. Safe from any thread. */
+/** Opens stream readers, resolves start positions and queries tails. Thread-safe. */
 public final class StreamReaders {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -37,14 +37,16 @@ public final class StreamReaders {
     private final ToLongFunction<StreamId> knownTail;
     private final MetersByLoop<ReaderMetrics> metrics;
 
-    /** Readers on {@code loops}, which must be those of {@code ledgers}. */
+    /** Creates a factory whose readers run on {@code loops}, which must be the loops of {@code ledgers}. */
     public StreamReaders(StreamMetadataStore store, LedgerClient ledgers, ReaderConfig config, Loops loops) {
         this(store, ledgers, config, loops, stream -> 0);
     }
 
     /**
-     * As the other, in a process that writes, too: a tail is never below what {@code knownTail} says to be committed, although bookies may learn of it a
-     * moment later.
+     * Creates a factory for a process that also writes.
+     *
+     * @param knownTail returns the committed tail according to this process's writer. A reported tail is never lower,
+     *     although the bookies may learn of it slightly later.
      */
     public StreamReaders(
             StreamMetadataStore store,
@@ -60,12 +62,12 @@ public final class StreamReaders {
         this.metrics = new MetersByLoop<>(() -> new ReaderMetrics(ledgers.metrics()));
     }
 
-    /** The record and the committed tail, which counts every append that a writer of this process has answered. */
+    /** Returns the metadata and the committed tail. The tail includes every append acknowledged in this process. */
     public Promise<Tail> tail(StreamId stream) {
         return tail(stream, false);
     }
 
-    /** As {@link #tail}, but an open segment whose ledger no longer exists counts as empty. */
+    /** Returns the metadata and the committed tail, treating an open segment whose ledger is missing as empty. */
     public Promise<Tail> describe(StreamId stream) {
         return tail(stream, true);
     }
@@ -90,14 +92,14 @@ public final class StreamReaders {
                 .thenApply(tail -> tail.atLeast(knownTail.applyAsLong(stream)));
     }
 
-    /** As the other, with {@link ReaderOptions#DEFAULT}. */
+    /** Opens a reader at {@code start} with {@link ReaderOptions#DEFAULT}. */
     public Promise<StreamReader> open(StreamId stream, StartPosition start) {
         return open(stream, start, ReaderOptions.DEFAULT);
     }
 
     /**
-     * A reader that starts at {@code start}; completes on the stream's loop. Fails with Invalid for the token of another stream. Who gives up waiting for
-     * the reader leaves none open.
+     * Opens a reader at {@code start}. Completes on the stream's loop, and fails with {@code Invalid} for a token of
+     * another stream. If the caller cancels the promise, the reader is closed.
      */
     public Promise<StreamReader> open(StreamId stream, StartPosition start, ReaderOptions options) {
         Objects.requireNonNull(start.kind(), "a start position needs a kind");
@@ -107,7 +109,7 @@ public final class StreamReaders {
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
         StreamRecords records = new StreamRecords(store, stream, loop);
         loop.execute(() ->
-                Futures.whenDone(place(stream, start, skipsTruncated, records, loop), loop, (place, failure) -> {
+                Futures.whenDone(resolveOffset(stream, start, skipsTruncated, records, loop), loop, (place, failure) -> {
                     if (place == null) {
                         complete(opened, null, failure);
                         return;
@@ -130,13 +132,16 @@ public final class StreamReaders {
                     });
                     reader.start();
                     if (!opened.complete(reader)) {
-                        reader.close(); // nobody would ever do it
+                        // The caller has cancelled, and will never close the reader.
+                        reader.close();
                     }
                 }));
         return opened;
     }
 
-    /** The offset that {@code start} means now, be it gone or not. Fails as {@link #open} does. */
+    /**
+     * Resolves {@code start} to an offset, even if that offset has been truncated. Otherwise fails like {@link #open}.
+     */
     public Promise<Long> resolve(StreamId stream, StartPosition start) {
         Objects.requireNonNull(start.kind(), "a start position needs a kind");
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
@@ -144,7 +149,7 @@ public final class StreamReaders {
         loop.onFailure(bug -> resolved.completeExceptionally(internalError(stream, bug)));
         StreamRecords records = new StreamRecords(store, stream, loop);
         loop.execute(() -> Futures.whenDone(
-                place(stream, start, true, records, loop),
+                resolveOffset(stream, start, true, records, loop),
                 loop,
                 (place, failure) -> complete(resolved, place == null ? null : place.offset(), failure)));
         return resolved;
@@ -156,10 +161,10 @@ public final class StreamReaders {
                 "stream %s cannot be read because of an internal error: %s".formatted(stream, bug), bug);
     }
 
-    /** An offset, and the record that was read to find it. */
+    /** A resolved offset, and the metadata that was used to resolve it. */
     private record Place(StreamMetadata record, long offset) {}
 
-    private Promise<Place> place(
+    private Promise<Place> resolveOffset(
             StreamId stream, StartPosition start, boolean skipsTruncated, StreamRecords records, Loop loop) {
         Promise<Place> found = loop.promise();
         PositionToken token = start.token();
@@ -175,13 +180,13 @@ public final class StreamReaders {
                 found.completeExceptionally(new StreamException.Deleted(
                         Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(record.name())));
             } else {
-                place(start, skipsTruncated, record, records, loop, found);
+                resolveOffset(start, skipsTruncated, record, records, loop, found);
             }
         });
         return found;
     }
 
-    private void place(
+    private void resolveOffset(
             StartPosition start,
             boolean skipsTruncated,
             StreamMetadata record,
@@ -203,7 +208,7 @@ public final class StreamReaders {
                 if (value < record.head() && !skipsTruncated) {
                     found.completeExceptionally(new StreamException.OffsetTruncated(
                             record.head(),
-                            "offset %d of stream %s is gone: the oldest is %d"
+                            "offset %d of stream %s has been truncated; the oldest offset is %d"
                                     .formatted(value, record.name(), record.head())));
                 } else if (value <= record.endOfEnded()) {
                     found.complete(new Place(record, value));
@@ -221,12 +226,12 @@ public final class StreamReaders {
                         tail -> Math.max(tail.record().head(), tail.offset() - value));
             case CURSOR ->
                 found.completeExceptionally(
-                        new StreamException.Invalid("cursor '%s' of stream %s can only be found through its namespace"
+                        new StreamException.Invalid("cursor '%s' of stream %s can only be resolved through its namespace"
                                 .formatted(start.cursor(), record.name())));
         }
     }
 
-    /** Completes with the offset that {@code choice} makes of the tail, which has to be asked for. */
+    /** Queries the tail, and completes {@code found} with the offset that {@code choice} computes from it. */
     private void behindEnded(
             StreamMetadata record,
             StreamRecords records,
@@ -254,7 +259,7 @@ public final class StreamReaders {
         if (value != null) {
             promise.complete(value);
         } else {
-            promise.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
+            promise.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
         }
     }
 }

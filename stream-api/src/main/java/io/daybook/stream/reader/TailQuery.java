@@ -24,7 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a stream ends now, as far as it is committed: a lower bound that needs no owner and disturbs none. Belongs to the stream's loop.
+ * Finds the committed tail of a stream by reading from the bookies. The result is a lower bound. The query does not
+ * need the stream's owner, and does not fence it.
+ *
+ * <p>Thread safety: confined to the stream's loop.
  */
 public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
@@ -48,25 +51,29 @@ public final class TailQuery {
     }
 
     /**
-     * What was found.
+     * The result of a query.
      *
-     * @param record the stream's record
-     * @param offset offset the next committed record will get
+     * @param record the stream's metadata
+     * @param offset the offset after the last committed record
      */
     public record Tail(StreamMetadata record, long offset) {
 
-        /** The same with {@code committed} as the offset, if that is larger. */
+        /** Returns this result with its offset raised to at least {@code committed}. */
         Tail atLeast(long committed) {
             return committed <= offset ? this : new Tail(record, committed);
         }
     }
 
-    /** Asks; fails with Deleted or Unavailable. Only from {@code loop}. */
+    /** Starts a query. Must be called on {@code loop}. Fails with {@code Deleted} or {@code Unavailable}. */
     public static Promise<Tail> ask(StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience) {
         return ask(records, ledgers, loop, patience, false);
     }
 
-    /** @param skipsDeleted whether an open segment whose ledger no longer exists counts as empty */
+    /**
+     * Starts a query.
+     *
+     * @param skipsDeleted whether to treat an open segment whose ledger is missing as empty
+     */
     static Promise<Tail> ask(
             StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience, boolean skipsDeleted) {
         TailQuery query = new TailQuery(records, ledgers, loop, patience, skipsDeleted);
@@ -104,7 +111,8 @@ public final class TailQuery {
                         return;
                     }
                     Futures.whenDone(reader.readLastAddConfirmed(), loop, (confirmed, unknown) -> {
-                        // a ledger that was repaired has an end without an end marker, perhaps before its first entry
+                        // A recovered ledger is closed without an end marker, and may be empty. The stream continues in
+                        // the next segment.
                         List<SegmentInfo> behind = reader.closed() ? following(unended) : List.of();
                         if (confirmed == null) {
                             reader.close();
@@ -119,7 +127,9 @@ public final class TailQuery {
                 });
     }
 
-    /** The first time, the segment may just have been removed, so the metadata is read again. */
+    /**
+     * Handles a missing ledger. The first time, rereads the metadata, because the segment may just have been removed.
+     */
     private void onNotFound(StreamMetadata record, List<SegmentInfo> unended, long end, Throwable failure) {
         SegmentInfo segment = unended.get(0);
         if (!notFound.contains(segment.ledger())) {
@@ -166,8 +176,8 @@ public final class TailQuery {
         if (deadline.expired(loop.clock())) {
             answer.completeExceptionally(new StreamException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    "the tail of a stream could not be found: "
-                            + (failure == null ? "no answer" : failure.getMessage()),
+                    "cannot find the tail of the stream: "
+                            + (failure == null ? "no response" : failure.getMessage()),
                     failure));
         } else {
             loop.schedule(PAUSE_NANOS, this::start);

@@ -29,14 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers a stream's records in offset order. One number drives it, the offset to fetch next; the record, its watch and all polls only help to find
- * the data for that number, so that none of them has to be timely or even right.
+ * Delivers a stream's records in offset order, and follows its tail. The reader's only essential state is the next
+ * offset to fetch. The metadata, its watch and the long polls merely locate the data for that offset, so stale or
+ * missed notifications cannot cause wrong results.
  *
- * <p><b>Threads.</b> Public methods are safe from any thread; the rest belongs to the stream's loop.
+ * <p>Thread safety: public methods may be called from any thread. All other state is confined to the stream's loop.
  *
- * <p><b>Failure.</b> What can pass (a bookie away, a ledger gone since its segment was empty) is tried again until {@code stallCheck * stallLimit} have
- * passed without progress. Corrupt and DataLost stay. A reader whose position a metadata restore has made
- * meaningless ends with DataLost; see {@link ReadHistory}.
+ * <p>Transient failures, such as an unavailable bookie or the deleted ledger of an empty segment, are retried until
+ * there has been no progress for {@code stallCheck * stallLimit}. {@code Corrupt} and {@code DataLost} are not retried.
+ * If a metadata restore invalidates the position, the reader closes with {@code DataLost}; see {@link ReadHistory}.
  */
 final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFollower.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(TailingReader.class);
@@ -56,19 +57,27 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     private final ReaderMetrics metrics;
 
     private @Nullable PositionToken hint;
-    private @Nullable SegmentInfo reading; // being opened or read
+    // The segment that is being opened or read.
+    private @Nullable SegmentInfo reading;
     private long pauseNanos = PAUSE_NANOS_MIN;
-    private long progressNanos; // when something was last fetched, or nothing was there to fetch
+    // The last time that the reader fetched a batch or found nothing to fetch.
+    private long progressNanos;
     private long checkedPosition = -1;
     private int fruitless;
     private Loop.@Nullable Timer stallTimer;
 
-    private @Nullable StreamException failure; // told once everything before it is delivered
+    // Reported to the caller after all earlier records have been delivered.
+    private @Nullable StreamException failure;
     private @Nullable PendingRead waiting;
     private boolean closed;
-    private volatile Delivery delivery; // written by the loop
+    // Written on the loop, and read from any thread.
+    private volatile Delivery delivery;
 
-    /** Reads from {@code offset} on; {@code hint} may tell the entry. */
+    /**
+     * Creates a reader at {@code offset}.
+     *
+     * @param hint a token that may identify the entry, to speed up the search
+     */
     TailingReader(
             StreamId stream,
             long offset,
@@ -96,10 +105,11 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     }
 
     /**
-     * Where the reader is, as any thread sees it: {@code after} from the moment in which {@code answer} has its records, {@code before} until then and if its
-     * caller gives up first. So a position never lags behind what was delivered, and never counts what was not.
+     * The reader's position as seen from other threads. It is {@code after} once {@code answer} has completed normally,
+     * and {@code before} until then or if the read is cancelled. The position thus always matches the delivered records
+     * exactly.
      *
-     * @param answer what is being delivered, or null for nothing
+     * @param answer the read being completed, or null if there is none
      */
     private record Delivery(@Nullable CompletableFuture<Records> answer, PositionToken before, PositionToken after) {
 
@@ -112,7 +122,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         }
     }
 
-    /** Only from the loop, once. */
+    /** Starts reading. Must be called once, on the loop. */
     void start() {
         metrics.readers.add(1);
         follower.start();
@@ -126,13 +136,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     public CompletableFuture<Records> next(int maxRecords, long maxBytes, Duration maxWait) {
         if (maxWait.isNegative() || maxRecords < 1 || maxBytes < 1) {
             return CompletableFuture.failedFuture(new StreamException.Invalid(
-                    "a read asks for at least one record and one byte, and waits 0 s or more; not for %d records, %d bytes and %s"
+                    "a read needs maxRecords and maxBytes of at least 1 and a wait of at least 0, but got %d, %d and %s"
                             .formatted(maxRecords, maxBytes, maxWait)));
         }
         Promise<Records> promise = loop.promise();
         PendingRead request = new PendingRead(promise, maxRecords, maxBytes);
         try {
-            // never within this call: a caller who asks again in each answer would go ever deeper
+            // Always use a new task. Otherwise a caller that reads again from its callback would overflow the stack.
             loop.execute(() -> accept(request, maxWait));
         } catch (RejectedExecutionException loopEnded) {
             return CompletableFuture.failedFuture(closedFailure());
@@ -160,7 +170,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         try {
             loop.run(() -> end(closedFailure()));
         } catch (RejectedExecutionException loopEnded) {
-            LOG.debug("stream={} the loop {} has ended before its reader", stream, loop.name());
+            LOG.debug("stream={} the loop {} was closed before its reader", stream, loop.name());
         }
     }
 
@@ -194,7 +204,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         if (request == null) {
             return;
         }
-        if (request.promise.isDone()) { // given up by the caller: nothing is consumed
+        if (request.promise.isDone()) {
+            // The caller has cancelled the read, so consume nothing.
             waiting = null;
             request.stopTimer();
             return;
@@ -204,7 +215,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         List<ReadRecord> out = options.stored() ? List.of() : readAhead.take(request.maxRecords, request.maxBytes);
         List<StoredBatch> stored = options.stored() ? readAhead.takeStored(request.maxBytes) : List.of();
         if (gaps.isEmpty() && out.isEmpty() && stored.isEmpty()) {
-            gaps = readAhead.takeGaps(); // a batch that could not be decoded has just become one
+            // Decoding may just have turned a corrupt batch into a gap.
+            gaps = readAhead.takeGaps();
         }
         StreamException refused = readAhead.refusal();
         if (refused != null && !closed) {
@@ -281,11 +293,11 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         return follower.record().name();
     }
 
-    // ---- finding data
+    // ---- locating the next segment
 
     /**
-     * Reads on in the segment that holds the next offset by the record as it is now. A segment that was read and does not hold it any more, or is not
-     * listed any more, is left at once: nobody may ever write to its ledger again, nor close it.
+     * Makes sure that the reader is fetching from the segment that, according to the current metadata, contains the
+     * next offset. Any other segment is abandoned immediately, because its ledger may never be written or closed again.
      */
     private void advance() {
         if (closed || failure != null) {
@@ -312,17 +324,19 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
                     Gap.Reason.TRUNCATED,
                     new StreamException.OffsetTruncated(
                             record.head(),
-                            "offset %d of stream %s is gone: the oldest is %d"
+                            "offset %d of stream %s has been truncated; the oldest offset is %d"
                                     .formatted(position, record.name(), record.head())));
         } else if (segment == null) {
-            progressNanos = loop.clock().nanos(); // nothing to read is no stall
+            // Having nothing to read is not a stall.
+            progressNanos = loop.clock().nanos();
             follower.reloadLater(config.refreshInterval(), () -> reading == null);
-            deliver(); // perhaps the end of the stream
+            // The reader may have reached the end of a sealed stream.
+            deliver();
         } else if (segment.state() == SegmentInfo.State.LOST) {
             skip(
                     segment.endOffset(),
                     Gap.Reason.LOST,
-                    new StreamException.DataLost("stream %s has lost its records from offset %d on; read on from %d"
+                    new StreamException.DataLost("stream %s has lost its records from offset %d on; continue reading at offset %d"
                             .formatted(name(), position, segment.endOffset())));
         } else {
             open(segment, position);
@@ -347,7 +361,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
                         ahead.open(segment.ledger()), stream, segment, position, entryHint, loop, options.skipped()),
                 loop,
                 (cursor, failed) -> {
-                    if (reading != segment) { // left meanwhile
+                    if (reading != segment) {
+                        // The reader abandoned this segment while it was being opened.
                         if (cursor != null) {
                             cursor.close();
                         }
@@ -356,19 +371,20 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
                                 segment.endOffset(),
                                 Gap.Reason.LOST,
                                 new StreamException.DataLost(
-                                        "stream %s has lost its records from offset %d on, because ledger %s no longer exists; read on from %d"
+                                        "stream %s has lost its records from offset %d on, because ledger %s no longer exists; continue reading at offset %d"
                                                 .formatted(name(), position, segment.ledger(), segment.endOffset())));
                     } else if (cursor == null) {
                         leave();
                         recover(failed);
                     } else {
                         readAhead.use(cursor);
-                        advance(); // what the record has told of the segment meanwhile
+                        // Apply any metadata changes that arrived while the segment was being opened.
+                        advance();
                     }
                 });
     }
 
-    /** Reads no segment; what was fetched stays. */
+    /** Stops fetching from the current segment. Prefetched batches are kept. */
     private void leave() {
         reading = null;
         readAhead.drop();
@@ -390,12 +406,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         reading = null;
         long position = readAhead.position();
         SegmentInfo segment = cursor.segment();
-        if (position < segment.endOffset()) { // as the record tells it; opening it again would not help
+        if (position < segment.endOffset()) {
+            // The ledger is shorter than the metadata says, so reopening it would not help.
             skip(
                     segment.endOffset(),
                     Gap.Reason.LOST,
                     new StreamException.DataLost(
-                            "stream %s has lost its records from offset %d on, because ledger %s ends too early; read on from %d"
+                            "stream %s has lost its records from offset %d on, because ledger %s ends too early; continue reading at offset %d"
                                     .formatted(name(), position, segment.ledger(), segment.endOffset())));
             return;
         }
@@ -403,7 +420,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         pauseNanos = PAUSE_NANOS_MIN;
         advance();
         if (reading == null) {
-            follower.reload(); // the successor may be listed already
+            // The next segment may already be listed.
+            follower.reload();
         }
     }
 
@@ -436,15 +454,16 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
                                     readAhead.position(),
                                     name(),
                                     Duration.ofNanos(stalled).toSeconds(),
-                                    failed == null ? "no answer" : failed.getMessage()),
+                                    failed == null ? "no response" : failed.getMessage()),
                     failed));
             return;
         }
-        loop.schedule(pauseNanos, follower::reload); // a segment that was empty is gone, or a bookie is away
+        // Probably an empty segment was removed, or a bookie is unavailable. Retry with fresh metadata.
+        loop.schedule(pauseNanos, follower::reload);
         pauseNanos = Math.min(PAUSE_NANOS_MAX, pauseNanos * 2);
     }
 
-    /** Goes on at offset {@code to}, if the options say so, or fails. */
+    /** Skips to offset {@code to} if the reader's options allow gaps of this kind, and fails otherwise. */
     private void skip(long to, Gap.Reason reason, StreamException otherwise) {
         if (!options.skipped().contains(reason)) {
             fail(otherwise);
@@ -462,7 +481,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         deliver();
     }
 
-    // ---- the record
+    // ---- metadata changes
 
     @Override
     public void onRecord(StreamMetadata newer) {
@@ -493,13 +512,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             fail(deleted);
         } else if (reading == null
                 || (unread instanceof StreamException refused && isPermanent(refused) && !reading.ended())) {
-            // Only the metadata can tell that the stream continues elsewhere, so a reader at the tail would wait
+            // Only the metadata shows where the stream continues, so without it a reader at the tail would wait
             // forever.
             recover(unread);
         }
     }
 
-    // ---- the guard against waiting for something that is there
+    // ---- stall detection
 
     private void guard() {
         stallTimer = loop.schedule(config.stallCheck().toNanos(), () -> {
@@ -525,7 +544,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             }
             if (behind == null || !behind) {
                 fruitless = 0;
-                progressNanos = loop.clock().nanos(); // truly idle
+                // There are no unread entries, so the reader is idle, not stalled.
+                progressNanos = loop.clock().nanos();
                 return;
             }
             leave();

@@ -1,9 +1,10 @@
 /**
- * Reading a stream in offset order and following its tail. One loop owns all state of one reader.
+ * Reads a stream in offset order and follows its tail. Readers never write or fence, and do not depend on the stream's
+ * owner. All state of a reader is confined to one loop.
  *
- * <p>Read {@link io.daybook.stream.reader.TailingReader} (one number drives it: the next offset), {@code ReadAhead} (bounded in bytes), {@code
- * SegmentLocator} (which segment holds an offset), {@code TailQuery} (where the stream ends now). Entries come from {@code SegmentCursor}. Readers
- * never fence, never write, and know nothing of owners.
+ * <p>Start with {@link io.daybook.stream.reader.TailingReader}. It finds the segment for its next offset with
+ * {@code SegmentLocator}, reads it with a {@code SegmentCursor}, and buffers batches in {@code ReadAhead}.
+ * {@code TailQuery} finds the committed end of a stream.
  */
 @NullMarked
 package io.daybook.stream.reader;

@@ -5,26 +5,26 @@ import io.daybook.stream.Codec;
 import java.util.List;
 
 /**
- * The fixed header of a batch and its producer frames, checked.
+ * The validated header of a batch, including its producer frames.
  *
- * @param control true for a batch without records
- * @param codec how the body is compressed
- * @param flags all sixteen bits as stored
- * @param headerLength bytes before the body
- * @param bodyCrc CRC32C of the stored body
- * @param streamId stream
- * @param seq segment
- * @param epoch ownership that wrote it
- * @param baseOffset offset of the first record; of a control batch, the next offset
- * @param recordCount records; 0 for control
- * @param bodyLength bytes of the body as stored
- * @param bodyLengthUncompressed bytes of the body once decompressed
- * @param snapshotEntry entry of the latest producer snapshot in this ledger
- * @param timestamp of all its records, ms since the epoch
- * @param firstTxid ordering number of the first record
- * @param lastTxid ordering number of the last record, or of the last one before a control batch
- * @param fence the application's fence after it
- * @param frames which records came from which producer, ascending
+ * @param control true for a control batch, which has no records
+ * @param codec the compression of the body
+ * @param flags the 16 flag bits, as stored
+ * @param headerLength the number of bytes before the body
+ * @param bodyCrc the CRC32C of the stored body
+ * @param streamId the id of the stream
+ * @param seq the sequence number of the segment
+ * @param epoch the epoch of the owner that wrote the batch
+ * @param baseOffset the offset of the first record; in a control batch, the next offset
+ * @param recordCount the number of records; 0 in a control batch
+ * @param bodyLength the size of the stored body in bytes
+ * @param bodyLengthUncompressed the size of the body after decompression
+ * @param snapshotEntry the entry id of the latest producer snapshot in this ledger
+ * @param timestamp the timestamp of all records, in milliseconds since the epoch
+ * @param firstTxid the transaction id of the first record
+ * @param lastTxid the transaction id of the last record; in a control batch, that of the preceding record
+ * @param fence the application's fence value after this batch
+ * @param frames the producer of each range of records, in record order
  * @hidden
  */
 @Internal
@@ -52,39 +52,42 @@ public record BatchHeader(
         frames = List.copyOf(frames);
     }
 
-    /** Offset after the last record. */
+    /** Returns the offset after the last record. */
     public long endOffset() {
         return baseOffset + recordCount;
     }
 
-    /** Whether records carry their own ordering numbers. */
+    /** Returns whether the records have transaction ids that the application assigned. */
     public boolean hasTxids() {
         return (flags & RecordFormat.FLAG_TXIDS) != 0;
     }
 
-    /** Whether records carry their distance from the base offset, as compacted segments do. */
+    /** Returns whether each record stores its offset relative to the base offset. Reserved for compacted segments. */
     public boolean sparse() {
         return (flags & RecordFormat.FLAG_SPARSE) != 0;
     }
 
-    /** Whether a batch between {@link #snapshotEntry} and this one, or this one, has producer frames. */
+    /** Returns whether any batch after {@link #snapshotEntry}, up to and including this one, has producer frames. */
     public boolean producersSinceSnapshot() {
         return (flags & RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT) != 0;
     }
 
-    /** Whether each record of a frame is an append request of its own, with sequences that count up from the frame's; else a frame is one request. */
+    /**
+     * Returns whether each record of a frame is a separate append request, with consecutive sequence numbers. If false,
+     * each frame is one request.
+     */
     public boolean singles() {
         return (flags & RecordFormat.FLAG_SINGLES) != 0;
     }
 
     /**
-     * One producer's records within a batch.
+     * A range of records in a batch that one idempotent producer appended.
      *
-     * @param producerId who
-     * @param producerEpoch which incarnation
-     * @param sequence number of the append request, or of the first of several
-     * @param firstRecordIndex index of its first record in the batch
-     * @param recordCount its records
+     * @param producerId the id of the producer
+     * @param producerEpoch the epoch of the producer
+     * @param sequence the sequence number of the frame's first append request
+     * @param firstRecordIndex the index of the frame's first record within the batch
+     * @param recordCount the number of records in the frame
      * @hidden
      */
     public record ProducerFrame(

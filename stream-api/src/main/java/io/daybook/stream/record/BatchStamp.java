@@ -1,16 +1,18 @@
 package io.daybook.stream.record;
 
 /**
- * What a batch gets when it is sent, rather than when it is filled.
+ * The header fields that are assigned when a batch is sent, not when it is filled.
  *
- * @param streamId stream
- * @param seq segment
- * @param epoch ownership that sends it
- * @param snapshotEntry entry of the latest producer snapshot in the segment's ledger; the segment start is one
- * @param producersSince whether a batch behind that snapshot has producer frames
- * @param timestamp ms since the epoch, not smaller than any earlier batch's
- * @param txid last ordering number before this batch; a batch whose records carry none of their own takes the timestamp instead
- * @param fence the application's fence after this batch
+ * @param streamId the id of the stream
+ * @param seq the sequence number of the segment
+ * @param epoch the epoch of the owner
+ * @param snapshotEntry the entry id of the latest producer snapshot in the segment; the segment start counts as a
+ *     snapshot
+ * @param producersSince whether any batch after that snapshot has producer frames
+ * @param timestamp milliseconds since the epoch; never lower than the previous batch's timestamp
+ * @param txid the last transaction id before this batch; a data batch without application txids uses the timestamp
+ *     instead
+ * @param fence the application's fence value after this batch
  */
 public record BatchStamp(
         long streamId,

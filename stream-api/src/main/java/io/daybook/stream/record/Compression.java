@@ -10,18 +10,22 @@ import java.nio.ByteBuffer;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
-/** Compresses and decompresses bodies, never beyond the length that was announced. */
+/** Compresses and decompresses batch bodies. Decompression never writes beyond the declared length. */
 final class Compression {
     private static final LZ4Factory LZ4 = LZ4Factory.fastestInstance();
     private static final int ZSTD_LEVEL = 3;
-    private static final long LZ4_RATIO_MAX = 255; // a byte of the format adds so many at most
-    private static final long ZSTD_UNSAID = -1; // a frame need not tell its length
+    // One byte of LZ4 input expands to at most this many bytes.
+    private static final long LZ4_RATIO_MAX = 255;
+    // The content size of a Zstandard frame that does not declare one.
+    private static final long ZSTD_UNSAID = -1;
 
     private Compression() {}
 
     /**
-     * The body at {@code [index, index + length)} of {@code plain}, compressed behind {@code headerBytes} of room, or null if that would not save a
-     * tenth. Borrows {@code plain}, which is direct; the caller gets the result.
+     * Compresses {@code [index, index + length)} of {@code plain} into a new buffer, leaving {@code headerBytes} free
+     * at its start. Borrows {@code plain}, which must be direct.
+     *
+     * @return the new buffer, owned by the caller, or null if compression would save less than 10%
      */
     static @org.jspecify.annotations.Nullable ByteBuf compress(
             Codec codec, ByteBuf plain, int index, int length, int headerBytes, ByteBufAllocator allocator) {
@@ -42,7 +46,11 @@ final class Compression {
         return packed;
     }
 
-    /** The decompressed body; borrows {@code packed}, the caller gets the result. Fails as corrupt unless it is exactly {@code plainLength} bytes. */
+    /**
+     * Decompresses a body into a new buffer that the caller owns. Borrows {@code packed}.
+     *
+     * @throws StreamException.Corrupt unless the result is exactly {@code plainLength} bytes
+     */
     static ByteBuf decompress(
             Codec codec, ByteBuf packed, int index, int length, int plainLength, ByteBufAllocator allocator) {
         ByteBuf plain = allocator.directBuffer(Math.max(1, plainLength), Math.max(1, plainLength));
@@ -72,7 +80,7 @@ final class Compression {
         }
     }
 
-    /** Whether {@code packed} may decompress to {@code plainLength} bytes, by what can be told without memory for them. */
+    /** Returns whether {@code packed} could decompress to {@code plainLength} bytes, without allocating that memory. */
     static boolean mayBe(Codec codec, byte[] packed, int plainLength) {
         if (packed.length == 0) {
             return false;
@@ -87,7 +95,11 @@ final class Compression {
         };
     }
 
-    /** Decompresses {@code packed} into an array, from {@code at} on. Fails as corrupt unless it is exactly {@code plainLength} bytes. */
+    /**
+     * Decompresses {@code packed} into {@code plain}, starting at index {@code at}.
+     *
+     * @throws StreamException.Corrupt unless the result is exactly {@code plainLength} bytes
+     */
     static void decompress(Codec codec, byte[] packed, byte[] plain, int at, int plainLength) {
         long size;
         try {

@@ -19,13 +19,16 @@ import io.netty.buffer.ByteBufUtil;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a batch without records says. Control batches take no offsets. */
+/** The content of a control batch. A control batch carries stream state instead of records, and uses no offsets. */
 public sealed interface ControlRecord {
 
-    /** The type byte. */
+    /** Returns the type byte that precedes the encoded message. */
     int type();
 
-    /** First entry of every segment: what it continues from, so that the chain can be rebuilt from ledgers alone. */
+    /**
+     * The first entry of every segment. It records the state that the segment continues from, so that the chain of
+     * segments can be rebuilt from the ledgers alone.
+     */
     record SegmentStart(long streamId, long seq, long epoch, TailState from, List<ProducerEntry> producers)
             implements ControlRecord {
         public SegmentStart {
@@ -38,7 +41,7 @@ public sealed interface ControlRecord {
         }
     }
 
-    /** Nothing follows in this segment; the successor is named where it is known. */
+    /** The last entry of a segment. It names the next segment, if that is known. */
     record SegmentEnd(
             long endOffset,
             @Nullable Long nextSeq,
@@ -49,7 +52,7 @@ public sealed interface ControlRecord {
         }
     }
 
-    /** Moves the confirmed end, says nothing. */
+    /** An entry without content, written to advance the last add confirmed (LAC). */
     record Noop() implements ControlRecord {
         @Override
         public int type() {
@@ -57,7 +60,7 @@ public sealed interface ControlRecord {
         }
     }
 
-    /** The producers' table. */
+    /** A snapshot of the state of all idempotent producers. */
     record Snapshot(List<ProducerEntry> producers) implements ControlRecord {
         public Snapshot {
             producers = List.copyOf(producers);
@@ -69,7 +72,7 @@ public sealed interface ControlRecord {
         }
     }
 
-    /** Nothing follows in this stream. */
+    /** The last entry of a sealed stream. */
     record Seal(long sealedOffset) implements ControlRecord {
         @Override
         public int type() {
@@ -77,7 +80,7 @@ public sealed interface ControlRecord {
         }
     }
 
-    /** Raises the application's fence. */
+    /** Raises the application's fence value. */
     record Fence(long value) implements ControlRecord {
         @Override
         public int type() {
@@ -85,10 +88,10 @@ public sealed interface ControlRecord {
         }
     }
 
-    /** A type of a later version: readers skip it, recovery refuses it. */
+    /** A type from a later version. Readers skip it, and recovery fails on it. */
     record Unknown(int type) implements ControlRecord {}
 
-    /** A control batch at {@code nextOffset}, with {@code stamp.txid()} as the unchanged last ordering number. */
+    /** Encodes a control batch at {@code nextOffset}. Its last transaction id stays {@code stamp.txid()}. */
     static RecordBatch encode(ControlRecord what, long nextOffset, BatchStamp stamp, ByteBufAllocator allocator) {
         byte[] message = message(what).toByteArray();
         int bodyLength = 1 + message.length;
@@ -117,7 +120,7 @@ public sealed interface ControlRecord {
         return new RecordBatch(header, bytes);
     }
 
-    /** Reads a control body to its end; borrows it. */
+    /** Decodes the body of a control batch. Borrows {@code body} and reads it to its end. */
     static ControlRecord decode(ByteBuf body) {
         int type = body.readUnsignedByte();
         ByteString message = UnsafeByteOperations.unsafeWrap(ByteBufUtil.getBytes(body));

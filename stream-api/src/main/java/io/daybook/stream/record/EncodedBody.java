@@ -4,20 +4,21 @@ import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 
 /**
- * Records as the body of a data batch has them, and what the batch's header would say of them. Nothing of it is checked: {@link EncodedRecords#checked} does that.
+ * The body of a data batch, with the header fields that describe it. The content is not validated;
+ * {@link EncodedRecords#checked} does that.
  *
- * @param codec how {@code bytes} are compressed
- * @param bytes the body as it would be stored; taken over
- * @param crc CRC32C of {@code bytes}
- * @param count records
- * @param plainLength bytes once decompressed
- * @param firstTxid ordering number of the first record, or {@link LogRecord#NO_TXID} if records have none
- * @param lastTxid ordering number of the last record, or the same
+ * @param codec the compression of {@code bytes}
+ * @param bytes the body in its stored form; the array is not copied
+ * @param crc the CRC32C of {@code bytes}
+ * @param count the number of records
+ * @param plainLength the size of the body after decompression
+ * @param firstTxid the transaction id of the first record, or {@link LogRecord#NO_TXID} if the records have none
+ * @param lastTxid the transaction id of the last record, or {@link LogRecord#NO_TXID}
  */
 public record EncodedBody(
         Codec codec, byte[] bytes, int crc, int count, int plainLength, long firstTxid, long lastTxid) {
 
-    /** Whether records bring their ordering numbers. */
+    /** Returns whether the records have transaction ids. */
     public boolean hasTxids() {
         return firstTxid != LogRecord.NO_TXID;
     }

@@ -15,8 +15,11 @@ import java.util.RandomAccess;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that were encoded, and perhaps compressed, before they came to the writer. It can be trusted: whatever a reader would refuse was refused when this was made. A writer stores the bytes as
- * they are where it can; as a list this has the records themselves, decoded when somebody looks at one. Immutable, safe from any thread.
+ * Records that were encoded, and possibly compressed, before they reached the writer. Instances are validated on
+ * creation, so a reader can always decode them. The writer stores the bytes unchanged where possible. As a list, this
+ * class decodes the records on first access.
+ *
+ * <p>Immutable and thread-safe.
  */
 public final class EncodedRecords extends AbstractList<LogRecord> implements RandomAccess {
     private static final BatchStamp NOWHERE = new BatchStamp(1, 0, 0, 0, false, 0, 0, 0);
@@ -32,7 +35,10 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         this.recordBytesMax = recordBytesMax;
     }
 
-    /** Encodes {@code records}, of which all or none have an ordering number, in ascending order; compressed if {@code codec} saves a tenth. */
+    /**
+     * Encodes {@code records}, and compresses them if {@code codec} saves at least 10%. Either no record has a
+     * transaction id, or all have, in ascending order.
+     */
     public static EncodedRecords encode(List<LogRecord> records, Codec codec) {
         long bytes = 0;
         long largest = 0;
@@ -59,9 +65,12 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
     }
 
     /**
-     * SI45: {@code body} if a reader can read every record of it; its bytes are never changed afterwards. Takes no more memory than {@code plainBytesMax} for a moment, whatever is claimed. Fails with Invalid or TooLarge.
+     * Validates that a reader can decode every record of {@code body} (SI45). The caller must not modify the body's
+     * bytes afterwards. Validation allocates at most {@code plainBytesMax} bytes, whatever length the body declares.
      *
-     * @param plainBytesMax largest body, decompressed
+     * @param plainBytesMax the maximum size of the body after decompression
+     * @throws StreamException.Invalid if the body is malformed
+     * @throws StreamException.TooLarge if the body exceeds the limit
      */
     public static EncodedRecords checked(EncodedBody body, int plainBytesMax) {
         int plain = body.plainLength();
@@ -70,9 +79,10 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
                     "encoded records of %d bytes, decompressed, are over the limit of %d; send them in several requests"
                             .formatted(plain, Math.min(plainBytesMax, RecordFormat.BODY_BYTES_MAX)));
         }
-        if (body.count() < 1 || body.count() > plain / 2) { // a record is two bytes at least
+        if (body.count() < 1 || body.count() > plain / 2) {
+            // A record takes at least two bytes.
             throw new StreamException.Invalid(
-                    "encoded records cannot be %d in %d bytes".formatted(body.count(), Math.max(0, plain)));
+                    "the request declares %d encoded records, which is impossible in %d bytes".formatted(body.count(), Math.max(0, plain)));
         }
         if (body.hasTxids() && (body.firstTxid() < 0 || body.firstTxid() > body.lastTxid())) {
             throw new StreamException.Invalid(
@@ -80,12 +90,12 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
         if (!Compression.mayBe(body.codec(), body.bytes(), plain)) {
             throw new StreamException.Invalid(
-                    "%d bytes of encoded records cannot be %d once decompressed".formatted(body.bytes().length, plain));
+                    "%d bytes of encoded records cannot decompress to the declared %d bytes".formatted(body.bytes().length, plain));
         }
         int crc = RecordFormat.crc(Unpooled.wrappedBuffer(body.bytes()), 0, body.bytes().length);
         if (crc != body.crc()) {
             throw new StreamException.Invalid(
-                    "encoded records have the checksum %08x, and not %08x as the request says; send them again"
+                    "encoded records have the checksum %08x, but the request declares %08x; send them again"
                             .formatted(crc, body.crc()));
         }
         ByteBuf plainBytes = plainBytes(body);
@@ -101,7 +111,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
     }
 
-    /** Decompressed, in an array; the caller gets it. */
+    /** Returns the decompressed body in a heap buffer that the caller owns. */
     private static ByteBuf plainBytes(EncodedBody body) {
         if (body.codec() == Codec.NONE) {
             return Unpooled.wrappedBuffer(body.bytes());
@@ -112,27 +122,27 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
             return plain.writerIndex(body.plainLength());
         } catch (StreamException.Corrupt damaged) {
             plain.release();
-            throw new StreamException.Invalid("encoded records do not decompress to the %d bytes that the request says"
+            throw new StreamException.Invalid("encoded records do not decompress to the declared %d bytes"
                     .formatted(body.plainLength()));
         }
     }
 
-    /** As it came, and as it is stored. */
+    /** Returns the body as it was received, which is also its stored form. */
     public EncodedBody body() {
         return body;
     }
 
-    /** Bytes of all keys, headers and values. */
+    /** Returns the total size of all keys, headers and values. */
     public long contentBytes() {
         return contentBytes;
     }
 
-    /** Bytes of keys, headers and value of the largest record. */
+    /** Returns the size of the largest record: its key, headers and value. */
     public int recordBytesMax() {
         return recordBytesMax;
     }
 
-    /** Writes the records one behind the other, decompressed; borrows {@code to}. */
+    /** Appends the decompressed records to {@code to}, which is borrowed. */
     void writePlain(ByteBuf to) {
         ByteBuf plain = plainBytes(body);
         to.writeBytes(plain);
@@ -140,10 +150,10 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
     }
 
     /**
-     * A batch of these records alone, with the body as it is.
+     * Returns a batch that contains only these records, without encoding them again.
      *
-     * @param baseOffset offset of the first record
-     * @param producer whose append it is, or null
+     * @param baseOffset the offset of the first record
+     * @param producer the producer and sequence number of the append, or null
      */
     public RecordBatch batch(
             long baseOffset, @Nullable ProducerSequence producer, BatchStamp stamp, ByteBufAllocator allocator) {

@@ -12,32 +12,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch being filled: records are encoded straight into the buffer that will be stored. Owns that buffer until {@link #seal} or {@link #release}.
- * One thread only.
+ * A batch that is being filled. Records are encoded directly into the buffer that will be stored. The batch owns that
+ * buffer until {@link #seal} or {@link #release}. Not thread-safe.
  */
 public final class OpenBatch {
-    private static final int COMPRESS_FROM_BYTES = 128; // less cannot pay for the reader's work
-    // Frames that the header has room for, in a batch that begins with a producer's append
+    // Smaller bodies save too little to justify the cost of decompression.
+    private static final int COMPRESS_FROM_BYTES = 128;
+    // The number of producer frames reserved in the header if the first append is from an idempotent producer.
     private static final int FRAMES_ROOM = 4;
 
     private final ByteBufAllocator allocator;
     private final long baseOffset;
     private final boolean ownTxids;
-    private final int bodyStart; // the header goes right in front of it
+    // The index of the body in the buffer. The header is written directly before it.
+    private final int bodyStart;
     private final ByteBuf bytes;
 
-    private @Nullable ProducerFrames producers; // null until one appends
+    // Null until an idempotent producer appends.
+    private @Nullable ProducerFrames producers;
     private int count;
     private long firstTxid;
     private long lastTxid;
 
     /**
-     * An empty batch.
+     * Creates an empty batch.
      *
-     * @param baseOffset offset of its first record
-     * @param ownTxids whether every record brings its ordering number
-     * @param numbered whether its first append is one of a producer
-     * @param sizeHint bytes it will probably reach
+     * @param baseOffset the offset of the first record
+     * @param ownTxids whether every record has an application-assigned transaction id
+     * @param numbered whether the first append is from an idempotent producer
+     * @param sizeHint the expected size of the batch in bytes
      */
     public OpenBatch(ByteBufAllocator allocator, long baseOffset, boolean ownTxids, boolean numbered, int sizeHint) {
         this.allocator = allocator;
@@ -45,24 +48,25 @@ public final class OpenBatch {
         this.ownTxids = ownTxids;
         this.bodyStart = RecordFormat.HEADER_BYTES + (numbered ? FRAMES_ROOM * RecordFormat.FRAME_BYTES : 0);
         this.bytes = allocator.directBuffer(Math.max(sizeHint, 2 * bodyStart));
-        bytes.writerIndex(bodyStart); // the header is written whole when the batch is sealed
+        // Leave space for the header, which seal() writes.
+        bytes.writerIndex(bodyStart);
     }
 
-    /** Upper bound of what {@code record} adds to a batch, in bytes. */
+    /** Returns an upper bound on the bytes that {@code record} adds to a batch. */
     public static int sizeMax(LogRecord record) {
         List<RecordHeader> headers = record.headers();
-        // a length of at most five bytes, attributes, an ordering number, a key length, a header count
+        // The maximum sizes of the length, attributes, txid, key length, header count and header lengths.
         long size = record.contentBytes() + 5 + 1 + 10 + 5 + 5 + 10L * headers.size();
         return (int) Math.min(size, Integer.MAX_VALUE);
     }
 
     /**
-     * Whether an append fits in, too.
+     * Returns whether one more append fits into this batch.
      *
-     * @param producer its number, or null
-     * @param records how many it has
-     * @param size bound of their bytes
-     * @param bytesMax largest batch
+     * @param producer the append's producer and sequence number, or null
+     * @param records the number of records in the append
+     * @param size an upper bound on their encoded size
+     * @param bytesMax the maximum size of a batch
      */
     public boolean takes(@Nullable ProducerSequence producer, int records, int size, int bytesMax) {
         int frames = producers != null ? producers.countWith(producer, records) : producer == null ? 0 : 1;
@@ -70,7 +74,7 @@ public final class OpenBatch {
                 && (long) size() + size + frames * RecordFormat.FRAME_BYTES <= bytesMax;
     }
 
-    /** The next {@code records} records are an append of {@code producer}. */
+    /** Declares that the next {@code records} records are one append of {@code producer}. */
     public void begin(ProducerSequence producer, int records) {
         if (producers == null) {
             producers = new ProducerFrames();
@@ -78,7 +82,7 @@ public final class OpenBatch {
         producers.add(producer, count, records);
     }
 
-    /** Adds one record; the ordering number is used only if records bring their own. */
+    /** Adds one record. Its transaction id is stored only if the batch has application-assigned txids. */
     public void add(LogRecord record) {
         if (count == 0) {
             firstTxid = record.txid();
@@ -115,14 +119,17 @@ public final class OpenBatch {
         count++;
     }
 
-    /** Adds records that are encoded already; only where records bring no ordering numbers, which would depend on their neighbours. */
+    /**
+     * Adds records that are already encoded. Not allowed with application-assigned txids, which are encoded relative to
+     * the first record of the batch.
+     */
     public void add(EncodedRecords records) {
         Check.state(!ownTxids, "encoded records with txids at offset %s", baseOffset + count);
         records.writePlain(bytes);
         count += records.size();
     }
 
-    /** Bytes so far, header included, but for producer frames. */
+    /** Returns the current size in bytes, including the header but not all producer frames. */
     public int size() {
         return bytes.readableBytes();
     }
@@ -131,7 +138,7 @@ public final class OpenBatch {
         return baseOffset;
     }
 
-    /** Whether it is large enough for compression to be tried. */
+    /** Returns whether the body is large enough to try compression. */
     public boolean compressible() {
         return size() - bodyStart >= COMPRESS_FROM_BYTES;
     }
@@ -140,14 +147,14 @@ public final class OpenBatch {
         return count;
     }
 
-    /** Offset after the last record. */
+    /** Returns the offset after the last record. */
     public long endOffset() {
         return baseOffset + count;
     }
 
     /**
-     * The finished batch, compressed if {@code codec} saves a tenth; this object is spent. The checksum of the body is computed here, once for the life
-     * of the bytes.
+     * Finishes the batch, and compresses it if {@code codec} saves at least 10%. This object must not be used
+     * afterwards. The body's checksum is computed once, here, and is reused if the batch is resent.
      */
     public RecordBatch seal(BatchStamp stamp, Codec codec) {
         Check.state(count > 0, "a data batch without records at offset %s", baseOffset);
@@ -160,7 +167,8 @@ public final class OpenBatch {
             stored = Compression.compress(codec, bytes, bodyStart, plainLength, headerLength, allocator);
             used = stored == null ? Codec.NONE : codec;
         }
-        if (stored == null && headerLength > bodyStart) { // more producers than there is room for
+        if (stored == null && headerLength > bodyStart) {
+            // The producer frames exceed the reserved space, so copy the body to a larger buffer.
             stored = allocator
                     .directBuffer(headerLength + plainLength)
                     .writerIndex(headerLength)
@@ -203,7 +211,7 @@ public final class OpenBatch {
         return flags;
     }
 
-    /** Gives the buffer up. */
+    /** Releases the buffer without producing a batch. */
     public void release() {
         bytes.release();
     }

@@ -7,15 +7,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producer frames of a batch that is being filled. Appends of one record each that follow each other share a frame, as long as the batch has no others with
- * a number. One thread only.
+ * Builds the producer frames of a batch that is being filled. Consecutive single-record appends of one producer share a
+ * frame, provided that every idempotent append in the batch has a single record. Not thread-safe.
  */
 final class ProducerFrames {
     private final List<Run> runs = new ArrayList<>(1);
     private int requests;
-    private boolean singles = true; // no request has more than one record
+    // Whether every request so far has exactly one record.
+    private boolean singles = true;
 
-    /** Requests that one frame can stand for. */
+    /** Consecutive requests that can share one frame. */
     private static final class Run {
         private final ProducerSequence first;
         private final int firstRecord;
@@ -38,7 +39,12 @@ final class ProducerFrames {
         }
     }
 
-    /** Frames that the batch may have with one more request of {@code records}, by {@code producer} or by nobody with a name. */
+    /**
+     * Returns an upper bound on the number of frames after one more request.
+     *
+     * @param producer the request's producer, or null if it is not idempotent
+     * @param records the number of records in the request
+     */
     int countWith(@Nullable ProducerSequence producer, int records) {
         if (producer == null) {
             return singles ? runs.size() : requests;
@@ -46,7 +52,7 @@ final class ProducerFrames {
         return 1 + (singles && records == 1 ? runs.size() : requests);
     }
 
-    /** A request whose records begin with the one at {@code firstRecord} of the batch. */
+    /** Adds a request whose first record has the index {@code firstRecord} in the batch. */
     void add(ProducerSequence request, int firstRecord, int records) {
         requests++;
         singles &= records == 1;
@@ -58,7 +64,7 @@ final class ProducerFrames {
         }
     }
 
-    /** Whether each record is a request of its own. */
+    /** Returns whether every request has exactly one record. */
     boolean singles() {
         return singles;
     }

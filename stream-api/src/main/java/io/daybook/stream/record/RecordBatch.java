@@ -13,9 +13,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ledger entry of a stream: encoded once, stored as it is, decoded by readers. Owns its bytes until {@link #close()}. One thread only.
+ * An encoded batch of records, stored as one ledger entry. Owns its buffer until {@link #close()}. Not thread-safe.
  *
- * <p>Everything a decoder gives out has been checked: header and body checksums, lengths before anything is allocated, exact consumption.
+ * <p>Decoding verifies the header and body checksums, checks each length before allocating memory for it, and rejects
+ * trailing bytes.
  */
 public final class RecordBatch implements AutoCloseable {
     private final BatchHeader header;
@@ -26,7 +27,10 @@ public final class RecordBatch implements AutoCloseable {
         this.bytes = bytes;
     }
 
-    /** Checks an entry and takes it over; on failure (Corrupt, Unsupported) it is released. */
+    /**
+     * Validates a ledger entry and takes ownership of it. If validation fails with {@code Corrupt} or
+     * {@code Unsupported}, the entry is released.
+     */
     public static RecordBatch parse(ByteBuf entry) {
         try {
             BatchHeader header = RecordFormat.readHeader(entry);
@@ -43,29 +47,30 @@ public final class RecordBatch implements AutoCloseable {
         return header;
     }
 
-    /** Bytes as stored. */
+    /** Returns the stored size in bytes. */
     public int size() {
         return bytes.readableBytes();
     }
 
-    /** A copy of all bytes, with the offsets that they are for. */
+    /** Returns a copy of the encoded batch, with its offset range. */
     public StoredBatch stored() {
         return new StoredBatch(header.baseOffset(), header.recordCount(), ByteBufUtil.getBytes(bytes));
     }
 
-    /** A copy of the body as stored. */
+    /** Returns a copy of the body in its stored form. */
     byte[] bodyBytes() {
         return ByteBufUtil.getBytes(bytes, bytes.readerIndex() + header.headerLength(), header.bodyLength());
     }
 
-    /** The bytes, to be sent; the caller gets a reference of its own. */
+    /** Returns the encoded batch for sending. The caller must release the returned buffer. */
     public ByteBuf frame() {
         return bytes.retainedDuplicate();
     }
 
     /**
-     * The same records for another segment: only segment, snapshot entry and header checksum differ, and what the header says of producers since that
-     * snapshot. In a buffer of its own, since the old one may still be on its way to a slow server.
+     * Returns a copy of this batch for another segment. Only the segment number, the snapshot entry, the
+     * producers-since-snapshot flag and the header checksum change. The copy has its own buffer, because the old one
+     * may still be in flight to a slow bookie.
      */
     public RecordBatch movedTo(long seq, int snapshotEntry, boolean producersSince, ByteBufAllocator allocator) {
         BatchHeader h = header;
@@ -95,7 +100,7 @@ public final class RecordBatch implements AutoCloseable {
         return new RecordBatch(moved, copy);
     }
 
-    /** The records from {@code fromOffset} on; the whole body is checked whatever is asked for. */
+    /** Decodes the records at or after {@code fromOffset}. The whole body is validated regardless. */
     public List<ReadRecord> records(long fromOffset) {
         RecordFormat.unsupportedUnless(!header.sparse(), "a batch of a compacted segment");
         ByteBuf body = body();
@@ -106,13 +111,13 @@ public final class RecordBatch implements AutoCloseable {
             for (int i = 0; i < header.recordCount(); i++) {
                 int end = Uvarint.readLength(body);
                 end += body.readerIndex();
-                RecordFormat.corruptUnless(body.readerIndex() < end, "a record of no bytes");
+                RecordFormat.corruptUnless(body.readerIndex() < end, "an empty record");
                 int attrs = body.readUnsignedByte();
                 RecordFormat.corruptUnless(attrs <= 0b111, "a record with attributes %s", attrs);
                 if (header.hasTxids()) {
                     long next = header.firstTxid() + Uvarint.read(body);
                     RecordFormat.corruptUnless(
-                            next >= txid && next <= header.lastTxid(), "ordering numbers that decrease");
+                            next >= txid && next <= header.lastTxid(), "transaction ids that decrease");
                     txid = next;
                 }
                 LogRecord content = content(body, end, attrs);
@@ -124,7 +129,7 @@ public final class RecordBatch implements AutoCloseable {
                             header.hasTxids() ? content.withTxid(txid) : content));
                 }
             }
-            RecordFormat.corruptUnless(!body.isReadable(), "a batch with bytes behind its last record");
+            RecordFormat.corruptUnless(!body.isReadable(), "a batch with bytes after its last record");
             RecordFormat.corruptUnless(
                     !header.hasTxids() || txid == header.lastTxid(), "a batch that does not end at its last txid");
             return records;
@@ -133,9 +138,9 @@ public final class RecordBatch implements AutoCloseable {
         }
     }
 
-    /** What a control batch says. */
+    /** Decodes the content of a control batch. */
     public ControlRecord control() {
-        RecordFormat.corruptUnless(header.control(), "a data batch where a control batch must stand");
+        RecordFormat.corruptUnless(header.control(), "a data batch where a control batch is expected");
         ByteBuf body = body();
         try {
             return ControlRecord.decode(body);
@@ -173,7 +178,8 @@ public final class RecordBatch implements AutoCloseable {
         byte @Nullable [] key = (attrs & RecordFormat.ATTR_KEY) == 0 ? null : field(body, end);
         List<RecordHeader> headers = List.of();
         if ((attrs & RecordFormat.ATTR_HEADERS) != 0) {
-            int count = Uvarint.readLength(body); // each takes two bytes at least, so the bound is a bound on the count
+            // Each header takes at least two bytes, which bounds the count.
+            int count = Uvarint.readLength(body);
             RecordFormat.corruptUnless(count >= 1 && count <= (end - body.readerIndex()) / 2, "%s headers", count);
             headers = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {

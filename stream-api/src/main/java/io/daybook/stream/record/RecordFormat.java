@@ -9,18 +9,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Numbers of the batch format, version 1, and the reading and writing of its header. Format: docs/formats/batch.md. */
+/**
+ * The constants of batch format version 1, and the encoding and decoding of its header. The format is described in
+ * docs/formats/batch.md.
+ */
 public final class RecordFormat {
-    /** Bytes of the header without producer frames. */
+    /** The size of the header without producer frames. */
     public static final int HEADER_BYTES = 100;
-    /** Largest body once decompressed. */
+    /** The maximum size of a body after decompression. */
     public static final int BODY_BYTES_MAX = 16 << 20;
 
     static final int MAGIC = 0x4459;
     static final int VERSION = 1;
     static final int KIND_DATA = 0;
     static final int KIND_CONTROL = 1;
-    /** Bytes of a producer frame in the header. */
+    /** The size of one producer frame in the header. */
     public static final int FRAME_BYTES = 28;
 
     static final int FRAMES_MAX = 2048;
@@ -44,12 +47,12 @@ public final class RecordFormat {
 
     private RecordFormat() {}
 
-    /** Reads and checks the header and that the body has the length it says; borrows {@code entry}. Does not look at the body. */
+    /** Decodes and validates the header, including the body length. Does not read the body. Borrows {@code entry}. */
     public static BatchHeader readHeader(ByteBuf entry) {
         int size = entry.readableBytes();
         int at = entry.readerIndex();
-        corruptUnless(size >= 12, "a batch of %s bytes is shorter than its fixed part", size);
-        corruptUnless(entry.getUnsignedShort(at) == MAGIC, "an entry that does not start like a batch");
+        corruptUnless(size >= 12, "a batch of %s bytes, which is shorter than a header", size);
+        corruptUnless(entry.getUnsignedShort(at) == MAGIC, "an entry that does not start with the batch magic number");
         int headerLength = entry.getUnsignedShort(at + AT_HEADER_LENGTH);
         corruptUnless(
                 headerLength >= 16 && headerLength <= size,
@@ -98,7 +101,10 @@ public final class RecordFormat {
         return header;
     }
 
-    /** Writes all fields but the header's own checksum, and then that; borrows {@code to}, which only the caller holds, with room at its reader index. */
+    /**
+     * Writes the header and its checksum at the reader index of {@code to}, where space must be reserved. The buffer is
+     * borrowed, and must not be shared with another thread.
+     */
     static void writeHeader(ByteBuf to, BatchHeader header) {
         ByteBuffer bytes = to.internalNioBuffer(to.readerIndex(), header.headerLength());
         int at = bytes.position();
@@ -137,7 +143,7 @@ public final class RecordFormat {
         bytes.putInt(at + AT_HEADER_CRC, (int) crc.getValue());
     }
 
-    /** CRC32C over the header as if its own checksum were zero. */
+    /** Computes the CRC32C of the header, treating its checksum field as zero. */
     static int headerCrc(ByteBuf entry, int headerLength) {
         CRC32C crc = new CRC32C();
         ByteBuffer bytes = entry.nioBuffer(entry.readerIndex(), headerLength);
@@ -153,7 +159,7 @@ public final class RecordFormat {
         return (int) crc.getValue();
     }
 
-    /** As {@link #crc}, of a buffer that only we hold yet: through its own view, which leaves no garbage. */
+    /** Computes a CRC32C without allocating. Uses the buffer's internal NIO view, so the buffer must not be shared. */
     static int crcOfOwn(ByteBuf bytes, int index, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.internalNioBuffer(index, length));
@@ -161,16 +167,16 @@ public final class RecordFormat {
     }
 
     private static void check(BatchHeader header, int size) {
-        corruptUnless(header.streamId() != 0, "a batch of no stream");
+        corruptUnless(header.streamId() != 0, "a batch without a stream id");
         corruptUnless(
                 header.bodyLength() >= 0 && header.bodyLength() == size - header.headerLength(),
-                "a batch whose body of %s bytes stands in an entry of %s",
+                "a batch that declares a body of %s bytes in an entry of %s",
                 header.bodyLength(),
                 size);
         int plain = header.bodyLengthUncompressed();
         corruptUnless(plain >= 0 && plain <= BODY_BYTES_MAX, "a batch body of %s bytes", plain);
         corruptUnless(
-                header.codec() != Codec.NONE || plain == header.bodyLength(), "an uncompressed body of two lengths");
+                header.codec() != Codec.NONE || plain == header.bodyLength(), "an uncompressed body whose stored and uncompressed lengths differ");
         corruptUnless(
                 header.seq() >= 0 && header.epoch() >= 0 && header.snapshotEntry() >= 0 && header.fence() >= 0,
                 "a batch with negative numbers");
@@ -186,14 +192,15 @@ public final class RecordFormat {
                             && !header.sparse()
                             && plain >= 1,
                     "a control batch with records");
-        } else { // a record is two bytes at least
+        } else {
+            // A record takes at least two bytes.
             corruptUnless(
                     header.recordCount() >= 1 && header.recordCount() <= plain / 2,
                     "%s records in %s bytes",
                     header.recordCount(),
                     plain);
-            corruptUnless(header.firstTxid() <= header.lastTxid(), "ordering numbers that decrease");
-            corruptUnless(!header.hasTxids() || header.firstTxid() >= 0, "a negative ordering number");
+            corruptUnless(header.firstTxid() <= header.lastTxid(), "transaction ids that decrease");
+            corruptUnless(!header.hasTxids() || header.firstTxid() >= 0, "a negative transaction id");
         }
         int free = 0;
         for (ProducerFrame frame : header.frames()) {
@@ -235,6 +242,7 @@ public final class RecordFormat {
         }
     }
 
-    private static final Codec[] CODECS = Codec.values(); // in the order of their numbers
+    // Indexed by the codec number in the flags.
+    private static final Codec[] CODECS = Codec.values();
     private static final byte[] ZERO = new byte[4];
 }

@@ -3,7 +3,8 @@ package io.daybook.stream.record;
 import io.daybook.stream.StreamException;
 
 /**
- * Goes through a decompressed body as {@link RecordBatch#records} does, and refuses what that refuses, but makes no records: so a check costs a fraction of decoding, and next to no memory. One thread only.
+ * Validates a decompressed body by the same rules as {@link RecordBatch#records}, without creating record objects. This
+ * is much cheaper than decoding, and allocates almost nothing. Not thread-safe.
  */
 final class RecordScan {
     private final byte[] bytes;
@@ -18,14 +19,16 @@ final class RecordScan {
         this.end = from + length;
     }
 
-    /** Throws Invalid unless the bytes are the records that {@code body} says. */
+    /**
+     * Throws {@code Invalid} unless the bytes match the record count and transaction ids that {@code body} declares.
+     */
     void run(EncodedBody body) {
         long txid = body.firstTxid();
         for (int i = 0; i < body.count(); i++) {
             int length = length(end, i);
             int stop = at + length;
             if (length == 0) {
-                throw refused("has no bytes", i);
+                throw refused("is empty", i);
             }
             int attrs = bytes[at++];
             if (attrs < 0 || attrs > 0b111) {
@@ -43,15 +46,15 @@ final class RecordScan {
             recordBytesMax = Math.max(recordBytesMax, content);
         }
         if (at != end) {
-            throw new StreamException.Invalid("encoded records have %d bytes behind the last one".formatted(end - at));
+            throw new StreamException.Invalid("encoded records have %d bytes after the last record".formatted(end - at));
         }
         if (txid != body.lastTxid()) {
-            throw new StreamException.Invalid("encoded records end with txid %d, and not with %d as the request says"
+            throw new StreamException.Invalid("encoded records end with txid %d, but the request declares %d"
                     .formatted(txid, body.lastTxid()));
         }
     }
 
-    /** Passes over key, headers and value; returns their bytes. */
+    /** Skips the key, headers and value of a record, and returns their total size. */
     private int content(int attrs, int stop, int record) {
         int content = 0;
         if ((attrs & RecordFormat.ATTR_KEY) != 0) {
@@ -59,7 +62,8 @@ final class RecordScan {
         }
         if ((attrs & RecordFormat.ATTR_HEADERS) != 0) {
             int headers = length(stop, record);
-            if (headers < 1 || headers > (stop - at) / 2) { // each takes two bytes at least
+            if (headers < 1 || headers > (stop - at) / 2) {
+                // Each header takes at least two bytes.
                 throw refused("has a wrong number of headers", record);
             }
             for (int i = 0; i < 2 * headers; i++) {
@@ -80,7 +84,7 @@ final class RecordScan {
         return length;
     }
 
-    /** The length of something that ends before {@code stop}. */
+    /** Reads a length, and checks that the data it describes ends at or before {@code stop}. */
     private int length(int stop, int record) {
         long length = number(record);
         if (length < 0 || length > stop - at) {

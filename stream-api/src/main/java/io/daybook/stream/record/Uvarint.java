@@ -2,7 +2,10 @@ package io.daybook.stream.record;
 
 import io.netty.buffer.ByteBuf;
 
-/** Unsigned LEB128 numbers: seven bits a byte, low bits first, at most ten bytes, in the shortest form only. */
+/**
+ * Encodes and decodes unsigned LEB128 varints: seven bits per byte, least significant first, and at most ten bytes.
+ * Only the shortest encoding is accepted.
+ */
 final class Uvarint {
     private Uvarint() {}
 
@@ -27,13 +30,13 @@ final class Uvarint {
             RecordFormat.corruptUnless(shift < 63 || b <= 1, "a batch body with a number of more than 64 bits");
             number |= (b & 0x7FL) << shift;
             if (b < 0x80) {
-                RecordFormat.corruptUnless(b != 0 || shift == 0, "a batch body with a number written too long");
+                RecordFormat.corruptUnless(b != 0 || shift == 0, "a batch body with a number that is not in its shortest encoding");
                 return number;
             }
         }
     }
 
-    /** A length of something that follows, checked against what is left before anyone allocates it. */
+    /** Reads a length prefix, and checks it against the remaining bytes so that the caller can safely allocate it. */
     static int readLength(ByteBuf from) {
         long length = read(from);
         RecordFormat.corruptUnless(

@@ -1,9 +1,11 @@
 /**
- * The bytes of a stream: batches of records, each stored as one ledger entry. Format: docs/formats/batch.md.
+ * The encoding of a stream's records into batches, each of which is one ledger entry. The format is described in
+ * docs/formats/batch.md.
  *
- * <p>Read {@link io.daybook.stream.record.RecordFormat} (the numbers), {@link io.daybook.stream.record.OpenBatch} (filling a batch), {@link
- * io.daybook.stream.record.RecordBatch} (a finished one, written or read), {@link io.daybook.stream.record.ControlRecord} (batches without
- * records). Everything belongs to whoever holds it; nothing here knows loops, ledgers or metadata.
+ * <p>{@link io.daybook.stream.record.OpenBatch} builds a batch, and {@link io.daybook.stream.record.RecordBatch} is a
+ * finished one. {@link io.daybook.stream.record.RecordFormat} encodes the header, and
+ * {@link io.daybook.stream.record.ControlRecord} defines the control batches. This package does no I/O and does not
+ * depend on loops, ledgers or metadata.
  */
 @NullMarked
 package io.daybook.stream.record;
