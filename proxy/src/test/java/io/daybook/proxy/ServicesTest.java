@@ -121,7 +121,7 @@ class ServicesTest {
         Encoded whole = Messages.append(EncodedRecords.encode(records(100), Codec.LZ4), AppendOptions.DEFAULT)
                 .getEncoded();
         assertRefused(whole, message -> message.setChecksum(1), "checksum");
-        assertRefused(whole, message -> message.setCount(99), "behind the last one");
+        assertRefused(whole, message -> message.setCount(99), "after the last record");
         assertRefused(whole, message -> message.setLength(2_000_000_000), "over the limit of 8388608");
         assertRefused(whole, message -> message.setCodec("GZIP"), "it is NONE, LZ4 or ZSTD");
         assertRefused(whole, message -> message.setFirstTxid(7), "txids from 7 to 0");

@@ -288,7 +288,7 @@ record NamedStream(
     }
 
     private static StreamInfo info(Tail tail) {
-        StreamMetadata metadata = tail.record();
+        StreamMetadata metadata = tail.metadata();
         List<StreamInfo.Segment> segments = new ArrayList<>();
         for (SegmentInfo segment : metadata.segments()) {
             segments.add(new StreamInfo.Segment(

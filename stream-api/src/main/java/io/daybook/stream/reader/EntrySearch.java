@@ -25,7 +25,7 @@ final class EntrySearch {
     private final Loop loop;
     private final long offset;
     private final long lastEntry;
-    private final Promise<Long> found;
+    private final Promise<Long> result;
 
     // An entry that starts at or before the offset.
     private long low;
@@ -41,7 +41,7 @@ final class EntrySearch {
         this.loop = loop;
         this.offset = offset;
         this.lastEntry = lastEntry;
-        this.found = loop.promise();
+        this.result = loop.promise();
         this.lowOffset = startOffset;
         this.high = lastEntry + 1;
     }
@@ -53,12 +53,12 @@ final class EntrySearch {
         } else {
             step();
         }
-        return found;
+        return result;
     }
 
     private void step() {
         if (high - low <= 1) {
-            found.complete(low);
+            result.complete(low);
             return;
         }
         long guess = low + (high - low) / 2;
@@ -66,38 +66,38 @@ final class EntrySearch {
             // Probe the last entry first: it is the most likely match, and interpolation needs its offset.
             guess = high - 1;
         } else if (probes < INTERPOLATIONS_MAX && highOffset > lowOffset) {
-            double share = (double) (offset - lowOffset) / (highOffset - lowOffset);
-            guess = low + (long) (share * (high - low));
+            double fraction = (double) (offset - lowOffset) / (highOffset - lowOffset);
+            guess = low + (long) (fraction * (high - low));
         }
         probe(Math.max(low + 1, Math.min(high - 1, guess)));
     }
 
-    static boolean unreadable(@Nullable Throwable failure) {
+    static boolean isUnreadable(@Nullable Throwable failure) {
         return failure instanceof LedgerException.DataLost || failure instanceof LedgerException.ReadFailed;
     }
 
     private void probe(long entry) {
         probes++;
         Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
-            if (unreadable(failure) && reader.closed() && lastEntry - entry < TRAILING_ENTRIES) {
+            if (isUnreadable(failure) && reader.closed() && lastEntry - entry < TRAILING_ENTRIES) {
                 // Skip the unreadable trailing entry. If the offset is in or after it, the reader fails there later.
                 high = entry;
                 step();
                 return;
             }
             if (entries == null) {
-                found.completeExceptionally(failure == null ? new IllegalStateException() : failure);
+                result.completeExceptionally(failure == null ? new IllegalStateException() : failure);
                 return;
             }
             BatchHeader header;
             try (entries) {
                 header = RecordFormat.readHeader(entries.entries().get(0).payload());
-            } catch (RuntimeException refused) {
-                found.completeExceptionally(refused);
+            } catch (RuntimeException invalid) {
+                result.completeExceptionally(invalid);
                 return;
             }
             if (!header.control() && header.baseOffset() <= offset && offset < header.endOffset()) {
-                found.complete(entry);
+                result.complete(entry);
             } else if (header.baseOffset() <= offset) {
                 low = entry;
                 lowOffset = header.baseOffset();

@@ -19,12 +19,12 @@ final class PendingRead {
     }
 
     /** Sets the timer that ends the wait. It is cancelled when the read completes. */
-    void limit(Loop.Timer ends) {
-        timer = ends;
+    void setTimer(Loop.Timer timeout) {
+        timer = timeout;
     }
 
     /** Completes the read. Returns false if the caller has already cancelled it. */
-    boolean answer(Records records) {
+    boolean complete(Records records) {
         stopTimer();
         return promise.complete(records);
     }

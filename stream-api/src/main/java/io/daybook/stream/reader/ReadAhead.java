@@ -33,7 +33,7 @@ final class ReadAhead {
     private boolean fetching;
     private final ArrayDeque<RecordBatch> batches = new ArrayDeque<>();
     // The total size of the buffered batches.
-    private long bytes;
+    private long bufferedBytes;
     // The offset after the last fetched batch.
     private long position;
     // Skipped offset ranges between the buffered batches, or after the last one.
@@ -49,7 +49,7 @@ final class ReadAhead {
     private long offset;
     // The segment of the last record taken.
     private long segment;
-    private @Nullable StreamException refusal;
+    private @Nullable StreamException decodeFailure;
 
     /**
      * Creates a buffer that starts at {@code offset}.
@@ -86,14 +86,14 @@ final class ReadAhead {
     // ---- fetching
 
     /** Continues fetching from {@code next}, and takes ownership of it. */
-    void use(SegmentCursor next) {
-        drop();
+    void setCursor(SegmentCursor next) {
+        closeCursor();
         cursor = next;
         fill();
     }
 
     /** Closes the current cursor. Buffered batches are kept. */
-    void drop() {
+    void closeCursor() {
         SegmentCursor old = cursor;
         cursor = null;
         fetching = false;
@@ -109,15 +109,15 @@ final class ReadAhead {
             return;
         }
         // Fetch a quarter at a time. One fetch is then in flight while earlier ones are consumed, and no fetch is tiny.
-        long bytesAtOnce = Math.max(1, config.readAheadSize().bytes() / QUARTERS);
-        int entriesAtOnce = Math.max(1, config.readAheadEntries() / QUARTERS);
-        boolean room = config.readAheadSize().bytes() - bytes >= bytesAtOnce
-                && config.readAheadEntries() - batches.size() >= entriesAtOnce;
-        if (!room && !batches.isEmpty()) {
+        long fetchBytes = Math.max(1, config.readAheadSize().bytes() / QUARTERS);
+        int fetchEntries = Math.max(1, config.readAheadEntries() / QUARTERS);
+        boolean hasSpace = config.readAheadSize().bytes() - bufferedBytes >= fetchBytes
+                && config.readAheadEntries() - batches.size() >= fetchEntries;
+        if (!hasSpace && !batches.isEmpty()) {
             return;
         }
         fetching = true;
-        Futures.whenDone(from.fetch(entriesAtOnce, bytesAtOnce, config.pollTimeout()), loop, (chunk, failure) -> {
+        Futures.whenDone(from.fetch(fetchEntries, fetchBytes, config.pollTimeout()), loop, (chunk, failure) -> {
             if (from != cursor) {
                 // The cursor was replaced while the fetch was in flight.
                 if (chunk != null) {
@@ -127,7 +127,7 @@ final class ReadAhead {
             }
             fetching = false;
             if (chunk == null) {
-                drop();
+                closeCursor();
                 listener.onFailed(from, failure == null ? new IllegalStateException() : failure);
                 return;
             }
@@ -137,12 +137,12 @@ final class ReadAhead {
                     skip(batch.header().baseOffset(), chunk.missing());
                 }
                 batches.add(batch);
-                held(batch.size());
+                addBufferedBytes(batch.size());
                 position = batch.header().endOffset();
             }
             if (!chunk.batches().isEmpty()) {
                 RecordBatch last = chunk.batches().get(chunk.batches().size() - 1);
-                metrics.arrived(loop.clock().millis() - last.header().timestamp());
+                metrics.recordLag(loop.clock().millis() - last.header().timestamp());
                 listener.onReady();
             }
             if (from != cursor) {
@@ -150,7 +150,7 @@ final class ReadAhead {
                 return;
             }
             if (chunk.ended()) {
-                drop();
+                closeCursor();
                 listener.onEnded(from);
             } else {
                 fill();
@@ -169,9 +169,9 @@ final class ReadAhead {
         position = to;
     }
 
-    private void held(long more) {
-        bytes += more;
-        metrics.ahead.add(more);
+    private void addBufferedBytes(long delta) {
+        bufferedBytes += delta;
+        metrics.ahead.add(delta);
     }
 
     /** Returns the offset after the last fetched batch. */
@@ -215,7 +215,7 @@ final class ReadAhead {
 
     private StoredBatch copyNext() {
         try (RecordBatch batch = batches.remove()) {
-            held(-batch.size());
+            addBufferedBytes(-batch.size());
             segment = batch.header().seq();
             return batch.stored();
         }
@@ -256,16 +256,16 @@ final class ReadAhead {
         while (!batches.isEmpty() && !atGap()) {
             RecordBatch next = batches.remove();
             try (RecordBatch batch = next) {
-                held(-batch.size());
+                addBufferedBytes(-batch.size());
                 records = batch.records(offset);
                 taken = 0;
                 segment = batch.header().seq();
-            } catch (StreamException refused) {
-                if (refused instanceof StreamException.Corrupt && skipped.contains(Gap.Reason.CORRUPT)) {
+            } catch (StreamException invalid) {
+                if (invalid instanceof StreamException.Corrupt && skipped.contains(Gap.Reason.CORRUPT)) {
                     gaps.addFirst(new Gap(offset, next.header().endOffset(), Gap.Reason.CORRUPT));
                     return false;
                 }
-                refusal = refused;
+                decodeFailure = invalid;
                 close();
                 return false;
             }
@@ -294,8 +294,8 @@ final class ReadAhead {
 
     /** Returns the error from decoding the next batch, or null. No record is delivered after such an error. */
     @Nullable
-    StreamException refusal() {
-        return refusal;
+    StreamException decodeFailure() {
+        return decodeFailure;
     }
 
     /** Returns the offset of the next record to take. */
@@ -310,12 +310,12 @@ final class ReadAhead {
 
     /** Closes the cursor and releases all buffered batches. */
     void close() {
-        drop();
+        closeCursor();
         batches.forEach(RecordBatch::close);
         batches.clear();
         putBack.clear();
         gaps.clear();
-        held(-bytes);
+        addBufferedBytes(-bufferedBytes);
         records = List.of();
         taken = 0;
     }

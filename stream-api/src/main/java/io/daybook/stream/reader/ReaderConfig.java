@@ -41,7 +41,9 @@ public record ReaderConfig(
     /** Checks the range of a duration, and rounds it up to one millisecond. */
     private static Duration checked(Duration time) {
         Check.argument(
-                !time.isNegative() && time.compareTo(LONGEST) <= 0, "a duration must be between 0 and 100 years, but is %s", time);
+                !time.isNegative() && time.compareTo(LONGEST) <= 0,
+                "a duration must be between 0 and 100 years, but is %s",
+                time);
         return time.compareTo(SHORTEST) < 0 ? SHORTEST : time;
     }
 

@@ -32,7 +32,7 @@ final class ReaderMetrics {
     /**
      * Records the time from an append to its arrival at a reader, measured with the writer's and the reader's clocks.
      */
-    void arrived(long millis) {
+    void recordLag(long millis) {
         lag.record(millis * 1_000_000);
     }
 }

@@ -37,7 +37,7 @@ final class SegmentCursor implements AutoCloseable {
     private boolean positioned;
     private boolean ended;
     // The fetch that is long-polling for the next entry to be committed.
-    private @Nullable Promise<Chunk> waiting;
+    private @Nullable Promise<Chunk> pendingPoll;
     private final Set<Gap.Reason> skipped;
     // Why entries before the next batch were skipped, or null if none were.
     private Gap.@Nullable Reason missing;
@@ -88,13 +88,13 @@ final class SegmentCursor implements AutoCloseable {
                 return;
             }
             EntrySearch search = new EntrySearch(reader, loop, segment.startOffset(), cursor.lastEntry(), offset);
-            Futures.whenDone(search.start(entryHint), loop, (entry, unfound) -> {
-                if (entry == null && cursor.passesOver(unfound)) {
+            Futures.whenDone(search.start(entryHint), loop, (entry, searchFailure) -> {
+                if (entry == null && cursor.maySkip(searchFailure)) {
                     // The search hit a damaged entry that may be skipped, so scan from the first entry.
                     opened.complete(cursor);
                 } else if (entry == null) {
                     cursor.close();
-                    opened.completeExceptionally(unfound == null ? new IllegalStateException() : unfound);
+                    opened.completeExceptionally(searchFailure == null ? new IllegalStateException() : searchFailure);
                 } else {
                     cursor.nextEntry = entry;
                     opened.complete(cursor);
@@ -129,21 +129,21 @@ final class SegmentCursor implements AutoCloseable {
         if (ended || (nextEntry > last && (segment.ended() || reader.closed()))) {
             chunk.complete(new Chunk(List.of(), true));
         } else if (nextEntry > last) {
-            waiting = chunk;
+            pendingPoll = chunk;
             Futures.whenDone(reader.poll(nextEntry, wait), loop, (poll, failure) -> {
-                LedgerEntry along = poll == null ? null : poll.entry();
-                if (waiting != chunk) {
+                LedgerEntry polledEntry = poll == null ? null : poll.entry();
+                if (pendingPoll != chunk) {
                     // The metadata has reported the segment's end during the poll.
-                    if (along != null) {
-                        along.close();
+                    if (polledEntry != null) {
+                        polledEntry.close();
                     }
                     return;
                 }
-                waiting = null;
+                pendingPoll = null;
                 if (poll == null) {
                     chunk.completeExceptionally(failure == null ? new IllegalStateException() : failure);
                 } else {
-                    accept(along == null ? List.of() : List.of(along), chunk);
+                    accept(polledEntry == null ? List.of() : List.of(polledEntry), chunk);
                 }
             });
         } else {
@@ -157,14 +157,14 @@ final class SegmentCursor implements AutoCloseable {
                 if (read != null) {
                     rangeMax = rangeMax < countMax ? 2 * rangeMax : Integer.MAX_VALUE;
                     accept(read.entries(), chunk);
-                } else if (EntrySearch.unreadable(failure) && segment.ended() && position >= segment.endOffset()) {
+                } else if (EntrySearch.isUnreadable(failure) && segment.ended() && position >= segment.endOffset()) {
                     // All records have been read, and only control entries remain.
                     chunk.complete(new Chunk(List.of(), true));
-                } else if (EntrySearch.unreadable(failure) && count > 1 && reachesTrailingEntries(count)) {
+                } else if (EntrySearch.isUnreadable(failure) && count > 1 && reachesTrailingEntries(count)) {
                     rangeMax = count / 2;
                     chunk.complete(new Chunk(List.of(), false));
-                } else if (passesOver(failure)) {
-                    passOverLost(count);
+                } else if (maySkip(failure)) {
+                    narrowOrSkip(count);
                     chunk.complete(new Chunk(List.of(), false));
                 } else {
                     chunk.completeExceptionally(failure == null ? new IllegalStateException() : failure);
@@ -178,13 +178,13 @@ final class SegmentCursor implements AutoCloseable {
         return segment.ended() && segment.lastEntry() - (nextEntry + count - 1) < EntrySearch.TRAILING_ENTRIES;
     }
 
-    private boolean passesOver(@Nullable Throwable failure) {
+    private boolean maySkip(@Nullable Throwable failure) {
         return failure instanceof LedgerException.DataLost && skipped.contains(Gap.Reason.LOST)
                 || failure instanceof StreamException.Corrupt && skipped.contains(Gap.Reason.CORRUPT);
     }
 
     /** Handles a read of {@code count} entries of which some are lost: narrows the range, or skips a single entry. */
-    private void passOverLost(int count) {
+    private void narrowOrSkip(int count) {
         if (count == 1) {
             missing = Gap.Reason.LOST;
             nextEntry++;
@@ -194,17 +194,17 @@ final class SegmentCursor implements AutoCloseable {
     }
 
     /** Asks the bookies whether they have confirmed entries that this cursor has not fetched. */
-    CompletableFuture<Boolean> behind() {
+    CompletableFuture<Boolean> hasUnreadEntries() {
         return reader.readLastAddConfirmed().thenApply(confirmed -> confirmed >= nextEntry);
     }
 
     /** Applies newer metadata of this segment. If the segment has ended, a pending long poll completes immediately. */
     void update(SegmentInfo newer) {
         segment = newer;
-        Promise<Chunk> waits = waiting;
-        if (waits != null && newer.ended()) {
-            waiting = null;
-            waits.complete(new Chunk(List.of(), false));
+        Promise<Chunk> polling = pendingPoll;
+        if (polling != null && newer.ended()) {
+            pendingPoll = null;
+            polling.complete(new Chunk(List.of(), false));
         }
     }
 
@@ -228,10 +228,10 @@ final class SegmentCursor implements AutoCloseable {
 
     private void accept(List<LedgerEntry> entries, Promise<Chunk> chunk) {
         List<RecordBatch> batches = new ArrayList<>(entries.size());
-        StreamException refused = null;
+        StreamException invalid = null;
         Gap.Reason reason = missing == null ? Gap.Reason.LOST : missing;
         for (LedgerEntry entry : entries) {
-            if (refused != null || ended || (segment.ended() && entry.entryId() > segment.lastEntry())) {
+            if (invalid != null || ended || (segment.ended() && entry.entryId() > segment.lastEntry())) {
                 entry.close();
                 continue;
             }
@@ -244,14 +244,14 @@ final class SegmentCursor implements AutoCloseable {
                     reason = Gap.Reason.CORRUPT;
                     nextEntry = entry.entryId() + 1;
                 } else {
-                    refused = bad;
+                    invalid = bad;
                 }
             }
         }
-        if (refused == null) {
+        if (invalid == null) {
             chunk.complete(new Chunk(batches, ended, reason));
         } else if (batches.isEmpty()) {
-            chunk.completeExceptionally(refused);
+            chunk.completeExceptionally(invalid);
         } else {
             // Deliver the valid batches first. The next fetch reads the invalid one again and fails.
             chunk.complete(new Chunk(batches, false));
@@ -279,28 +279,28 @@ final class SegmentCursor implements AutoCloseable {
     /** Returns whether the batch has records to deliver. Throws if it is corrupt or out of sequence. */
     private boolean check(RecordBatch batch, long entry) {
         BatchHeader header = batch.header();
-        boolean follows = (positioned ? header.baseOffset() == position : header.baseOffset() <= position)
+        boolean contiguous = (positioned ? header.baseOffset() == position : header.baseOffset() <= position)
                 || missing != null && header.baseOffset() > position;
-        @Nullable String wrong = null;
+        @Nullable String problem = null;
         if (header.streamId() != stream.value() || header.seq() != segment.seq() || entry != nextEntry) {
-            wrong = "belongs to another stream, segment or entry";
-        } else if (!follows) {
-            wrong = "does not continue at offset " + position;
+            problem = "belongs to another stream, segment or entry";
+        } else if (!contiguous) {
+            problem = "does not continue at offset " + position;
         }
-        if (wrong == null && header.control()) {
+        if (problem == null && header.control()) {
             ControlRecord control = batch.control();
             if (control instanceof ControlRecord.SegmentStart start
                     && start.from().nextOffset() != header.baseOffset()) {
-                wrong = "is a segment start with an inconsistent offset";
+                problem = "is a segment start with an inconsistent offset";
             }
             ended |= control instanceof ControlRecord.SegmentEnd || control instanceof ControlRecord.Seal;
-        } else if (wrong == null && entry == 0) {
-            wrong = "is a data batch, but a segment must begin with a start marker";
+        } else if (problem == null && entry == 0) {
+            problem = "is a data batch, but a segment must begin with a start marker";
         }
-        if (wrong != null) {
+        if (problem != null) {
             throw new StreamException.Corrupt(
                     "entry %d of ledger %s of stream %s %s: %s"
-                            .formatted(entry, segment.ledger(), stream, wrong, batch),
+                            .formatted(entry, segment.ledger(), stream, problem, batch),
                     null);
         }
         if (header.endOffset() <= position && !positioned) {

@@ -34,15 +34,15 @@ final class SegmentLocator {
 
     /** Returns the segment that contains {@code offset}, or null if none is known yet. */
     @Nullable
-    SegmentInfo locate(StreamMetadata record, long offset) {
+    SegmentInfo locate(StreamMetadata metadata, long offset) {
         @Nullable SegmentInfo before = null;
-        for (SegmentInfo segment : record.segments()) {
-            boolean here = switch (segment.state()) {
+        for (SegmentInfo segment : metadata.segments()) {
+            boolean contains = switch (segment.state()) {
                 case CLOSED, LOST -> segment.startOffset() <= offset && offset < segment.endOffset();
                 case OPEN -> segment.startOffset() <= offset && !exhausted.containsKey(segment.seq());
-                case NEXT -> !exhausted.containsKey(segment.seq()) && endsBy(record, before, offset);
+                case NEXT -> !exhausted.containsKey(segment.seq()) && endsBy(metadata, before, offset);
             };
-            if (here) {
+            if (contains) {
                 return segment;
             }
             before = segment;
@@ -51,9 +51,9 @@ final class SegmentLocator {
     }
 
     /** Returns whether the segments before a NEXT segment are known to end at or before {@code offset}. */
-    private boolean endsBy(StreamMetadata record, @Nullable SegmentInfo before, long offset) {
+    private boolean endsBy(StreamMetadata metadata, @Nullable SegmentInfo before, long offset) {
         if (before == null) {
-            return record.endOfEnded() <= offset;
+            return metadata.endOfEnded() <= offset;
         }
         if (before.ended()) {
             return before.endOffset() <= offset;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens stream readers, resolves start positions and queries tails. Thread-safe. */
 public final class StreamReaders {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final StreamMetadataStore store;
     private final LedgerClient ledgers;
@@ -77,18 +77,18 @@ public final class StreamReaders {
         Promise<Tail> found = loop.promise();
         loop.onFailure(bug -> found.completeExceptionally(internalError(stream, bug)));
         loop.execute(() -> Futures.whenDone(
-                ask(stream, new StreamRecords(store, stream, loop), loop, skipsDeleted),
+                queryTail(stream, new StreamRecords(store, stream, loop), loop, skipsDeleted),
                 loop,
                 (tail, failure) -> complete(found, tail, failure)));
         return found;
     }
 
-    private CompletableFuture<Tail> ask(StreamId stream, StreamRecords records, Loop loop) {
-        return ask(stream, records, loop, false);
+    private CompletableFuture<Tail> queryTail(StreamId stream, StreamRecords records, Loop loop) {
+        return queryTail(stream, records, loop, false);
     }
 
-    private CompletableFuture<Tail> ask(StreamId stream, StreamRecords records, Loop loop, boolean skipsDeleted) {
-        return TailQuery.ask(records, ledgers, loop, PATIENCE, skipsDeleted)
+    private CompletableFuture<Tail> queryTail(StreamId stream, StreamRecords records, Loop loop, boolean skipsDeleted) {
+        return TailQuery.ask(records, ledgers, loop, TIMEOUT, skipsDeleted)
                 .thenApply(tail -> tail.atLeast(knownTail.applyAsLong(stream)));
     }
 
@@ -108,27 +108,27 @@ public final class StreamReaders {
         loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
         StreamRecords records = new StreamRecords(store, stream, loop);
-        loop.execute(() ->
-                Futures.whenDone(resolveOffset(stream, start, skipsTruncated, records, loop), loop, (place, failure) -> {
-                    if (place == null) {
+        loop.execute(() -> Futures.whenDone(
+                resolveOffset(stream, start, skipsTruncated, records, loop), loop, (position, failure) -> {
+                    if (position == null) {
                         complete(opened, null, failure);
                         return;
                     }
                     TailingReader reader = new TailingReader(
                             stream,
-                            place.offset(),
+                            position.offset(),
                             start.token(),
                             config,
                             options,
                             records,
-                            place.record(),
+                            position.metadata(),
                             ledgers,
                             loop,
                             metrics.of(loops.of(stream.value())));
                     loop.onFailure(bug -> {
-                        StreamException why = internalError(stream, bug);
-                        reader.onBroken(why);
-                        opened.completeExceptionally(why);
+                        StreamException error = internalError(stream, bug);
+                        reader.onInternalError(error);
+                        opened.completeExceptionally(error);
                     });
                     reader.start();
                     if (!opened.complete(reader)) {
@@ -151,7 +151,7 @@ public final class StreamReaders {
         loop.execute(() -> Futures.whenDone(
                 resolveOffset(stream, start, true, records, loop),
                 loop,
-                (place, failure) -> complete(resolved, place == null ? null : place.offset(), failure)));
+                (position, failure) -> complete(resolved, position == null ? null : position.offset(), failure)));
         return resolved;
     }
 
@@ -162,25 +162,25 @@ public final class StreamReaders {
     }
 
     /** A resolved offset, and the metadata that was used to resolve it. */
-    private record Place(StreamMetadata record, long offset) {}
+    private record ResolvedOffset(StreamMetadata metadata, long offset) {}
 
-    private Promise<Place> resolveOffset(
+    private Promise<ResolvedOffset> resolveOffset(
             StreamId stream, StartPosition start, boolean skipsTruncated, StreamRecords records, Loop loop) {
-        Promise<Place> found = loop.promise();
+        Promise<ResolvedOffset> found = loop.promise();
         PositionToken token = start.token();
         if (token != null && !token.stream().equals(stream)) {
             found.completeExceptionally(new StreamException.Invalid(
                     "the position token belongs to stream %s, not to %s".formatted(token.stream(), stream)));
             return found;
         }
-        Futures.whenDone(records.read(Deadline.after(loop.clock(), PATIENCE)), loop, (record, failure) -> {
-            if (record == null) {
+        Futures.whenDone(records.read(Deadline.after(loop.clock(), TIMEOUT)), loop, (metadata, failure) -> {
+            if (metadata == null) {
                 complete(found, null, failure);
-            } else if (record.state() == StreamMetadata.LifeState.DELETING) {
+            } else if (metadata.state() == StreamMetadata.LifeState.DELETING) {
                 found.completeExceptionally(new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(record.name())));
+                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name())));
             } else {
-                resolveOffset(start, skipsTruncated, record, records, loop, found);
+                resolveOffset(start, skipsTruncated, metadata, records, loop, found);
             }
         });
         return found;
@@ -189,56 +189,56 @@ public final class StreamReaders {
     private void resolveOffset(
             StartPosition start,
             boolean skipsTruncated,
-            StreamMetadata record,
+            StreamMetadata metadata,
             StreamRecords records,
             Loop loop,
-            Promise<Place> found) {
+            Promise<ResolvedOffset> found) {
         long value = start.value();
         switch (start.kind()) {
-            case HEAD -> found.complete(new Place(record, record.head()));
+            case HEAD -> found.complete(new ResolvedOffset(metadata, metadata.head()));
             case TIME, TXID -> {
                 boolean byTxid = start.kind() == StartPosition.Kind.TXID;
                 Futures.whenDone(
-                        OrderSearch.find(record, byTxid, value, ledgers, loop),
+                        TimeOrTxidSearch.find(metadata, byTxid, value, ledgers, loop),
                         loop,
                         (offset, failure) ->
-                                complete(found, offset == null ? null : new Place(record, offset), failure));
+                                complete(found, offset == null ? null : new ResolvedOffset(metadata, offset), failure));
             }
             case OFFSET, TOKEN -> {
-                if (value < record.head() && !skipsTruncated) {
+                if (value < metadata.head() && !skipsTruncated) {
                     found.completeExceptionally(new StreamException.OffsetTruncated(
-                            record.head(),
+                            metadata.head(),
                             "offset %d of stream %s has been truncated; the oldest offset is %d"
-                                    .formatted(value, record.name(), record.head())));
-                } else if (value <= record.endOfEnded()) {
-                    found.complete(new Place(record, value));
+                                    .formatted(value, metadata.name(), metadata.head())));
+                } else if (value <= metadata.endOfEnded()) {
+                    found.complete(new ResolvedOffset(metadata, value));
                 } else {
-                    behindEnded(record, records, loop, found, tail -> value);
+                    resolveAgainstTail(metadata, records, loop, found, tail -> value);
                 }
             }
-            case TAIL -> behindEnded(record, records, loop, found, Tail::offset);
+            case TAIL -> resolveAgainstTail(metadata, records, loop, found, Tail::offset);
             case LAST ->
-                behindEnded(
-                        record,
+                resolveAgainstTail(
+                        metadata,
                         records,
                         loop,
                         found,
-                        tail -> Math.max(tail.record().head(), tail.offset() - value));
+                        tail -> Math.max(tail.metadata().head(), tail.offset() - value));
             case CURSOR ->
-                found.completeExceptionally(
-                        new StreamException.Invalid("cursor '%s' of stream %s can only be resolved through its namespace"
-                                .formatted(start.cursor(), record.name())));
+                found.completeExceptionally(new StreamException.Invalid(
+                        "cursor '%s' of stream %s can only be resolved through its namespace"
+                                .formatted(start.cursor(), metadata.name())));
         }
     }
 
     /** Queries the tail, and completes {@code found} with the offset that {@code choice} computes from it. */
-    private void behindEnded(
-            StreamMetadata record,
+    private void resolveAgainstTail(
+            StreamMetadata metadata,
             StreamRecords records,
             Loop loop,
-            Promise<Place> found,
+            Promise<ResolvedOffset> found,
             ToLongFunction<Tail> choice) {
-        Futures.whenDone(ask(record.id(), records, loop), loop, (tail, failure) -> {
+        Futures.whenDone(queryTail(metadata.id(), records, loop), loop, (tail, failure) -> {
             if (tail == null) {
                 complete(found, null, failure);
                 return;
@@ -248,9 +248,9 @@ public final class StreamReaders {
                 found.completeExceptionally(new StreamException.OffsetBeyondTail(
                         tail.offset(),
                         "offset %d of stream %s does not exist yet: the tail is at %d"
-                                .formatted(offset, record.name(), tail.offset())));
+                                .formatted(offset, metadata.name(), tail.offset())));
             } else {
-                found.complete(new Place(tail.record(), offset));
+                found.complete(new ResolvedOffset(tail.metadata(), offset));
             }
         });
     }

@@ -31,42 +31,42 @@ import org.slf4j.LoggerFactory;
  */
 public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
-    private static final long PAUSE_NANOS = 100_000_000;
+    private static final long RETRY_BACKOFF_NANOS = 100_000_000;
 
     private final StreamRecords records;
     private final LedgerClient ledgers;
     private final Loop loop;
     private final Deadline deadline;
-    private final Promise<Tail> answer;
+    private final Promise<Tail> result;
     private final boolean skipsDeleted;
     private final List<LedgerId> notFound = new ArrayList<>(0);
 
-    private TailQuery(StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience, boolean skipsDeleted) {
+    private TailQuery(StreamRecords records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
         this.skipsDeleted = skipsDeleted;
         this.records = records;
         this.ledgers = ledgers;
         this.loop = loop;
-        this.deadline = Deadline.after(loop.clock(), patience);
-        this.answer = loop.promise();
+        this.deadline = Deadline.after(loop.clock(), timeout);
+        this.result = loop.promise();
     }
 
     /**
      * The result of a query.
      *
-     * @param record the stream's metadata
+     * @param metadata the stream's metadata
      * @param offset the offset after the last committed record
      */
-    public record Tail(StreamMetadata record, long offset) {
+    public record Tail(StreamMetadata metadata, long offset) {
 
         /** Returns this result with its offset raised to at least {@code committed}. */
         Tail atLeast(long committed) {
-            return committed <= offset ? this : new Tail(record, committed);
+            return committed <= offset ? this : new Tail(metadata, committed);
         }
     }
 
     /** Starts a query. Must be called on {@code loop}. Fails with {@code Deleted} or {@code Unavailable}. */
-    public static Promise<Tail> ask(StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience) {
-        return ask(records, ledgers, loop, patience, false);
+    public static Promise<Tail> ask(StreamRecords records, LedgerClient ledgers, Loop loop, Duration timeout) {
+        return ask(records, ledgers, loop, timeout, false);
     }
 
     /**
@@ -75,53 +75,53 @@ public final class TailQuery {
      * @param skipsDeleted whether to treat an open segment whose ledger is missing as empty
      */
     static Promise<Tail> ask(
-            StreamRecords records, LedgerClient ledgers, Loop loop, Duration patience, boolean skipsDeleted) {
-        TailQuery query = new TailQuery(records, ledgers, loop, patience, skipsDeleted);
+            StreamRecords records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
+        TailQuery query = new TailQuery(records, ledgers, loop, timeout, skipsDeleted);
         query.start();
-        return query.answer;
+        return query.result;
     }
 
     private void start() {
-        Futures.whenDone(records.read(deadline), loop, (record, failure) -> {
-            if (record == null) {
-                answer.completeExceptionally(failure == null ? new IllegalStateException() : failure);
-            } else if (record.state() == StreamMetadata.LifeState.DELETING) {
-                answer.completeExceptionally(new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(record.name())));
+        Futures.whenDone(records.read(deadline), loop, (metadata, failure) -> {
+            if (metadata == null) {
+                result.completeExceptionally(failure == null ? new IllegalStateException() : failure);
+            } else if (metadata.state() == StreamMetadata.LifeState.DELETING) {
+                result.completeExceptionally(new StreamException.Deleted(
+                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name())));
             } else {
-                lookInto(record, record.unended(), record.endOfEnded());
+                querySegments(metadata, metadata.unended(), metadata.endOfEnded());
             }
         });
     }
 
-    private void lookInto(StreamMetadata record, List<SegmentInfo> unended, long end) {
+    private void querySegments(StreamMetadata metadata, List<SegmentInfo> unended, long end) {
         if (unended.isEmpty()) {
-            answer.complete(new Tail(record, end));
+            result.complete(new Tail(metadata, end));
             return;
         }
         SegmentInfo segment = unended.get(0);
         Futures.whenDone(
                 ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)), loop, (reader, failure) -> {
                     if (skipsDeleted && failure instanceof LedgerException.NoSuchLedger) {
-                        onNotFound(record, unended, end, failure);
+                        onNotFound(metadata, unended, end, failure);
                         return;
                     }
                     if (reader == null) {
-                        again(failure);
+                        retry(failure);
                         return;
                     }
-                    Futures.whenDone(reader.readLastAddConfirmed(), loop, (confirmed, unknown) -> {
+                    Futures.whenDone(reader.readLastAddConfirmed(), loop, (confirmed, lacFailure) -> {
                         // A recovered ledger is closed without an end marker, and may be empty. The stream continues in
                         // the next segment.
-                        List<SegmentInfo> behind = reader.closed() ? following(unended) : List.of();
+                        List<SegmentInfo> remaining = reader.closed() ? following(unended) : List.of();
                         if (confirmed == null) {
                             reader.close();
-                            again(unknown);
+                            retry(lacFailure);
                         } else if (confirmed < 0) {
                             reader.close();
-                            lookInto(record, behind, end);
+                            querySegments(metadata, remaining, end);
                         } else {
-                            readLast(record, unended, behind, reader, confirmed);
+                            readLast(metadata, unended, remaining, reader, confirmed);
                         }
                     });
                 });
@@ -130,40 +130,40 @@ public final class TailQuery {
     /**
      * Handles a missing ledger. The first time, rereads the metadata, because the segment may just have been removed.
      */
-    private void onNotFound(StreamMetadata record, List<SegmentInfo> unended, long end, Throwable failure) {
+    private void onNotFound(StreamMetadata metadata, List<SegmentInfo> unended, long end, Throwable failure) {
         SegmentInfo segment = unended.get(0);
         if (!notFound.contains(segment.ledger())) {
             notFound.add(segment.ledger());
-            again(failure);
+            retry(failure);
             return;
         }
         LOG.warn(
                 "stream={} ledger {} of open segment {} no longer exists, so the tail excludes its records",
-                record.name(),
+                metadata.name(),
                 segment.ledger(),
                 segment.seq());
-        lookInto(record, following(unended), Math.max(end, record.head()));
+        querySegments(metadata, following(unended), Math.max(end, metadata.head()));
     }
 
     private void readLast(
-            StreamMetadata record,
+            StreamMetadata metadata,
             List<SegmentInfo> unended,
-            List<SegmentInfo> behind,
+            List<SegmentInfo> remaining,
             LedgerReader reader,
             long entry) {
         Futures.whenDone(reader.read(entry, entry), loop, (entries, failure) -> {
             reader.close();
             if (entries == null) {
-                again(failure);
+                retry(failure);
                 return;
             }
             try (entries;
                     RecordBatch last =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
                 BatchHeader header = last.header();
-                lookInto(record, header.control() ? following(unended) : behind, header.endOffset());
-            } catch (StreamException refused) {
-                answer.completeExceptionally(refused);
+                querySegments(metadata, header.control() ? following(unended) : remaining, header.endOffset());
+            } catch (StreamException invalid) {
+                result.completeExceptionally(invalid);
             }
         });
     }
@@ -172,15 +172,14 @@ public final class TailQuery {
         return unended.subList(1, unended.size());
     }
 
-    private void again(@Nullable Throwable failure) {
+    private void retry(@Nullable Throwable failure) {
         if (deadline.expired(loop.clock())) {
-            answer.completeExceptionally(new StreamException.Unavailable(
+            result.completeExceptionally(new StreamException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    "cannot find the tail of the stream: "
-                            + (failure == null ? "no response" : failure.getMessage()),
+                    "cannot find the tail of the stream: " + (failure == null ? "no response" : failure.getMessage()),
                     failure));
         } else {
-            loop.schedule(PAUSE_NANOS, this::start);
+            loop.schedule(RETRY_BACKOFF_NANOS, this::start);
         }
     }
 }

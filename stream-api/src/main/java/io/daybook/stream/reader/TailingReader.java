@@ -39,36 +39,36 @@ import org.slf4j.LoggerFactory;
  * there has been no progress for {@code stallCheck * stallLimit}. {@code Corrupt} and {@code DataLost} are not retried.
  * If a metadata restore invalidates the position, the reader closes with {@code DataLost}; see {@link ReadHistory}.
  */
-final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFollower.Listener {
+final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataFollower.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(TailingReader.class);
-    private static final long PAUSE_NANOS_MIN = 20_000_000;
-    private static final long PAUSE_NANOS_MAX = 2_000_000_000;
+    private static final long MIN_BACKOFF_NANOS = 20_000_000;
+    private static final long MAX_BACKOFF_NANOS = 2_000_000_000;
 
     private final StreamId stream;
     private final ReaderConfig config;
     private final ReaderOptions options;
-    private final LedgerAhead ahead;
+    private final LedgerPrefetcher prefetcher;
     private final Loop loop;
     private final SegmentLocator locator = new SegmentLocator();
     private final ReadHistory history;
     private final DeletedLedgers deletedLedgers;
     private final ReadAhead readAhead;
-    private final RecordFollower follower;
+    private final MetadataFollower follower;
     private final ReaderMetrics metrics;
 
     private @Nullable PositionToken hint;
     // The segment that is being opened or read.
-    private @Nullable SegmentInfo reading;
-    private long pauseNanos = PAUSE_NANOS_MIN;
+    private @Nullable SegmentInfo currentSegment;
+    private long backoffNanos = MIN_BACKOFF_NANOS;
     // The last time that the reader fetched a batch or found nothing to fetch.
     private long progressNanos;
     private long checkedPosition = -1;
-    private int fruitless;
+    private int stalledChecks;
     private Loop.@Nullable Timer stallTimer;
 
     // Reported to the caller after all earlier records have been delivered.
     private @Nullable StreamException failure;
-    private @Nullable PendingRead waiting;
+    private @Nullable PendingRead pendingRead;
     private boolean closed;
     // Written on the loop, and read from any thread.
     private volatile Delivery delivery;
@@ -85,7 +85,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             ReaderConfig config,
             ReaderOptions options,
             StreamRecords records,
-            StreamMetadata record,
+            StreamMetadata metadata,
             LedgerClient ledgers,
             Loop loop,
             ReaderMetrics metrics) {
@@ -93,32 +93,32 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         this.hint = hint;
         this.config = config;
         this.options = options;
-        this.ahead = new LedgerAhead(ledgers, loop);
+        this.prefetcher = new LedgerPrefetcher(ledgers, loop);
         this.loop = loop;
         this.metrics = metrics;
-        this.history = new ReadHistory(record);
+        this.history = new ReadHistory(metadata);
         this.deletedLedgers = new DeletedLedgers(records, loop, config.stallCheck());
         this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics);
-        this.follower = new RecordFollower(records, loop, config.stallCheck(), record, this);
+        this.follower = new MetadataFollower(records, loop, config.stallCheck(), metadata, this);
         this.progressNanos = loop.clock().nanos();
         this.delivery = Delivery.none(new PositionToken(stream, offset, 0, 0));
     }
 
     /**
-     * The reader's position as seen from other threads. It is {@code after} once {@code answer} has completed normally,
+     * The reader's position as seen from other threads. It is {@code after} once {@code read} has completed normally,
      * and {@code before} until then or if the read is cancelled. The position thus always matches the delivered records
      * exactly.
      *
-     * @param answer the read being completed, or null if there is none
+     * @param read the read being completed, or null if there is none
      */
-    private record Delivery(@Nullable CompletableFuture<Records> answer, PositionToken before, PositionToken after) {
+    private record Delivery(@Nullable CompletableFuture<Records> read, PositionToken before, PositionToken after) {
 
-        static Delivery none(PositionToken place) {
-            return new Delivery(null, place, place);
+        static Delivery none(PositionToken currentToken) {
+            return new Delivery(null, currentToken, currentToken);
         }
 
-        PositionToken place() {
-            return answer != null && answer.isDone() && !answer.isCompletedExceptionally() ? after : before;
+        PositionToken currentToken() {
+            return read != null && read.isDone() && !read.isCompletedExceptionally() ? after : before;
         }
     }
 
@@ -127,7 +127,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         metrics.readers.add(1);
         follower.start();
         advance();
-        guard();
+        scheduleStallCheck();
     }
 
     // ---- any thread
@@ -162,13 +162,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
 
     @Override
     public PositionToken position() {
-        return delivery.place();
+        return delivery.currentToken();
     }
 
     @Override
     public void close() {
         try {
-            loop.run(() -> end(closedFailure()));
+            loop.run(() -> closeWith(closedFailure()));
         } catch (RejectedExecutionException loopEnded) {
             LOG.debug("stream={} the loop {} was closed before its reader", stream, loop.name());
         }
@@ -177,7 +177,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     // ---- delivery
 
     private void accept(PendingRead request, Duration maxWait) {
-        PendingRead before = waiting;
+        PendingRead before = pendingRead;
         if (before != null && !before.promise.isDone()) {
             request.fail(new StreamException.Invalid("another read of this reader is still waiting"));
             return;
@@ -185,32 +185,32 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         if (before != null) {
             before.stopTimer();
         }
-        waiting = request;
+        pendingRead = request;
         deliver();
-        (waiting == request ? metrics.awaited : metrics.ready).increment();
-        if (waiting == request) {
+        (pendingRead == request ? metrics.awaited : metrics.ready).increment();
+        if (pendingRead == request) {
             long nanos = Deadline.after(loop.clock(), maxWait).remainingNanos(loop.clock());
-            request.limit(loop.schedule(Math.max(0, nanos), () -> {
-                if (waiting == request) {
-                    waiting = null;
-                    request.answer(Records.NONE);
+            request.setTimer(loop.schedule(Math.max(0, nanos), () -> {
+                if (pendingRead == request) {
+                    pendingRead = null;
+                    request.complete(Records.NONE);
                 }
             }));
         }
     }
 
     private void deliver() {
-        PendingRead request = waiting;
+        PendingRead request = pendingRead;
         if (request == null) {
             return;
         }
         if (request.promise.isDone()) {
             // The caller has cancelled the read, so consume nothing.
-            waiting = null;
+            pendingRead = null;
             request.stopTimer();
             return;
         }
-        PositionToken before = place();
+        PositionToken before = currentToken();
         List<Gap> gaps = readAhead.takeGaps();
         List<ReadRecord> out = options.stored() ? List.of() : readAhead.take(request.maxRecords, request.maxBytes);
         List<StoredBatch> stored = options.stored() ? readAhead.takeStored(request.maxBytes) : List.of();
@@ -218,22 +218,22 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             // Decoding may just have turned a corrupt batch into a gap.
             gaps = readAhead.takeGaps();
         }
-        StreamException refused = readAhead.refusal();
-        if (refused != null && !closed) {
-            leave();
-            failure = refused;
+        StreamException streamFailure = readAhead.decodeFailure();
+        if (streamFailure != null && !closed) {
+            abandonSegment();
+            failure = streamFailure;
         }
         StreamException failed = failure;
         if (!out.isEmpty() || !stored.isEmpty() || !gaps.isEmpty() || (failed == null && atEnd())) {
-            waiting = null;
-            delivery = new Delivery(request.promise, before, place());
-            if (!request.answer(new Records(out, atEnd(), gaps, stored))) {
+            pendingRead = null;
+            delivery = new Delivery(request.promise, before, currentToken());
+            if (!request.complete(new Records(out, atEnd(), gaps, stored))) {
                 readAhead.putBack(gaps, out);
                 readAhead.putBackStored(stored, before.offset());
             }
-            delivery = Delivery.none(place());
+            delivery = Delivery.none(currentToken());
         } else if (failed != null) {
-            waiting = null;
+            pendingRead = null;
             request.fail(failed);
             if (!closed && !isPermanent(failed)) {
                 failure = null;
@@ -249,34 +249,34 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
                 || failure instanceof StreamException.Deleted;
     }
 
-    private PositionToken place() {
+    private PositionToken currentToken() {
         return new PositionToken(stream, readAhead.offset(), readAhead.segment(), 0);
     }
 
-    /** Closes this reader after an unexpected exception; every read then fails with {@code why}. */
-    void onBroken(StreamException why) {
-        PendingRead request = waiting;
-        waiting = null;
-        end(why);
+    /** Closes this reader after an unexpected exception; every read then fails with {@code cause}. */
+    void onInternalError(StreamException cause) {
+        PendingRead request = pendingRead;
+        pendingRead = null;
+        closeWith(cause);
         if (request != null) {
-            request.fail(why);
+            request.fail(cause);
         }
     }
 
-    private void end(StreamException why) {
+    private void closeWith(StreamException cause) {
         if (closed) {
             return;
         }
         closed = true;
         metrics.readers.add(-1);
-        leave();
+        abandonSegment();
         readAhead.close();
-        ahead.close();
+        prefetcher.close();
         follower.close();
         if (stallTimer != null) {
             stallTimer.cancel();
         }
-        failure = why;
+        failure = cause;
         deliver();
     }
 
@@ -285,12 +285,12 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     }
 
     private boolean atEnd() {
-        StreamMetadata record = follower.record();
-        return record.state() == LifeState.SEALED && readAhead.offset() == record.sealedOffset();
+        StreamMetadata metadata = follower.metadata();
+        return metadata.state() == LifeState.SEALED && readAhead.offset() == metadata.sealedOffset();
     }
 
     private String name() {
-        return follower.record().name();
+        return follower.metadata().name();
     }
 
     // ---- locating the next segment
@@ -303,48 +303,49 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         if (closed || failure != null) {
             return;
         }
-        StreamMetadata record = follower.record();
-        ahead.follow(record);
+        StreamMetadata metadata = follower.metadata();
+        prefetcher.discardIfUnlisted(metadata);
         long position = readAhead.position();
-        SegmentInfo segment = record.head() > position ? null : locator.locate(record, position);
-        if (segment != null && isRead(segment)) {
+        SegmentInfo segment = metadata.head() > position ? null : locator.locate(metadata, position);
+        if (segment != null && isCurrent(segment)) {
             SegmentCursor cursor = readAhead.cursor();
             if (cursor != null) {
                 cursor.update(segment);
             }
             if (segment.state() == SegmentInfo.State.OPEN) {
-                ahead.prepare(record);
+                prefetcher.prefetch(metadata);
             }
             return;
         }
-        leave();
-        if (record.head() > position) {
+        abandonSegment();
+        if (metadata.head() > position) {
             skip(
-                    record.head(),
+                    metadata.head(),
                     Gap.Reason.TRUNCATED,
                     new StreamException.OffsetTruncated(
-                            record.head(),
+                            metadata.head(),
                             "offset %d of stream %s has been truncated; the oldest offset is %d"
-                                    .formatted(position, record.name(), record.head())));
+                                    .formatted(position, metadata.name(), metadata.head())));
         } else if (segment == null) {
             // Having nothing to read is not a stall.
             progressNanos = loop.clock().nanos();
-            follower.reloadLater(config.refreshInterval(), () -> reading == null);
+            follower.reloadLater(config.refreshInterval(), () -> currentSegment == null);
             // The reader may have reached the end of a sealed stream.
             deliver();
         } else if (segment.state() == SegmentInfo.State.LOST) {
             skip(
                     segment.endOffset(),
                     Gap.Reason.LOST,
-                    new StreamException.DataLost("stream %s has lost its records from offset %d on; continue reading at offset %d"
-                            .formatted(name(), position, segment.endOffset())));
+                    new StreamException.DataLost(
+                            "stream %s has lost its records from offset %d on; continue reading at offset %d"
+                                    .formatted(name(), position, segment.endOffset())));
         } else {
             open(segment, position);
         }
     }
 
-    private boolean isRead(SegmentInfo segment) {
-        SegmentInfo present = reading;
+    private boolean isCurrent(SegmentInfo segment) {
+        SegmentInfo present = currentSegment;
         return present != null
                 && present.seq() == segment.seq()
                 && present.ledger().equals(segment.ledger())
@@ -352,16 +353,22 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     }
 
     private void open(SegmentInfo segment, long position) {
-        reading = segment;
+        currentSegment = segment;
         PositionToken token = hint;
         long entryHint = token != null && token.segment() == segment.seq() ? token.entry() : -1;
         hint = null;
         Futures.whenDone(
                 SegmentCursor.open(
-                        ahead.open(segment.ledger()), stream, segment, position, entryHint, loop, options.skipped()),
+                        prefetcher.open(segment.ledger()),
+                        stream,
+                        segment,
+                        position,
+                        entryHint,
+                        loop,
+                        options.skipped()),
                 loop,
                 (cursor, failed) -> {
-                    if (reading != segment) {
+                    if (currentSegment != segment) {
                         // The reader abandoned this segment while it was being opened.
                         if (cursor != null) {
                             cursor.close();
@@ -374,10 +381,10 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
                                         "stream %s has lost its records from offset %d on, because ledger %s no longer exists; continue reading at offset %d"
                                                 .formatted(name(), position, segment.ledger(), segment.endOffset())));
                     } else if (cursor == null) {
-                        leave();
-                        recover(failed);
+                        abandonSegment();
+                        retryOrFail(failed);
                     } else {
-                        readAhead.use(cursor);
+                        readAhead.setCursor(cursor);
                         // Apply any metadata changes that arrived while the segment was being opened.
                         advance();
                     }
@@ -385,25 +392,25 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     }
 
     /** Stops fetching from the current segment. Prefetched batches are kept. */
-    private void leave() {
-        reading = null;
-        readAhead.drop();
+    private void abandonSegment() {
+        currentSegment = null;
+        readAhead.closeCursor();
     }
 
     @Override
     public void onReady() {
-        if (reading != null) {
-            history.fetched(reading, readAhead.position());
+        if (currentSegment != null) {
+            history.fetched(currentSegment, readAhead.position());
         }
         progressNanos = loop.clock().nanos();
-        pauseNanos = PAUSE_NANOS_MIN;
-        fruitless = 0;
+        backoffNanos = MIN_BACKOFF_NANOS;
+        stalledChecks = 0;
         deliver();
     }
 
     @Override
     public void onEnded(SegmentCursor cursor) {
-        reading = null;
+        currentSegment = null;
         long position = readAhead.position();
         SegmentInfo segment = cursor.segment();
         if (position < segment.endOffset()) {
@@ -417,9 +424,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             return;
         }
         locator.exhausted(segment.seq(), position);
-        pauseNanos = PAUSE_NANOS_MIN;
+        backoffNanos = MIN_BACKOFF_NANOS;
         advance();
-        if (reading == null) {
+        if (currentSegment == null) {
             // The next segment may already be listed.
             follower.reload();
         }
@@ -427,16 +434,16 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
 
     @Override
     public void onFailed(SegmentCursor cursor, Throwable failed) {
-        reading = null;
-        recover(failed);
+        currentSegment = null;
+        retryOrFail(failed);
     }
 
-    private void recover(@Nullable Throwable failed) {
+    private void retryOrFail(@Nullable Throwable failed) {
         if (closed) {
             return;
         }
-        if (failed instanceof StreamException refused) {
-            fail(refused);
+        if (failed instanceof StreamException streamFailure) {
+            fail(streamFailure);
             return;
         }
         if (failed instanceof LedgerException.DataLost) {
@@ -459,8 +466,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             return;
         }
         // Probably an empty segment was removed, or a bookie is unavailable. Retry with fresh metadata.
-        loop.schedule(pauseNanos, follower::reload);
-        pauseNanos = Math.min(PAUSE_NANOS_MAX, pauseNanos * 2);
+        loop.schedule(backoffNanos, follower::reload);
+        backoffNanos = Math.min(MAX_BACKOFF_NANOS, backoffNanos * 2);
     }
 
     /** Skips to offset {@code to} if the reader's options allow gaps of this kind, and fails otherwise. */
@@ -469,14 +476,14 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             fail(otherwise);
             return;
         }
-        leave();
+        abandonSegment();
         readAhead.skip(to, reason);
         deliver();
         advance();
     }
 
     private void fail(StreamException failed) {
-        leave();
+        abandonSegment();
         failure = failed;
         deliver();
     }
@@ -484,7 +491,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     // ---- metadata changes
 
     @Override
-    public void onRecord(StreamMetadata newer) {
+    public void onMetadata(StreamMetadata newer) {
         if (newer.state() == LifeState.DELETING) {
             fail(new StreamException.Deleted(
                     Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(newer.name())));
@@ -493,13 +500,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
         switch (history.update(newer, readAhead.position())) {
             case CONTINUED -> advance();
             case LOST_AHEAD -> {
-                leave();
-                ahead.close();
+                abandonSegment();
+                prefetcher.close();
                 locator.reset();
                 advance();
             }
             case LOST_BEHIND ->
-                end(new StreamException.DataLost(
+                closeWith(new StreamException.DataLost(
                         "stream %s has lost records before offset %d, as after a metadata restore, and their offsets can be used again; discard this reader's position and open a new reader"
                                 .formatted(newer.name(), readAhead.position()),
                         true));
@@ -507,29 +514,31 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
     }
 
     @Override
-    public void onUnread(@Nullable Throwable unread) {
-        if (unread instanceof StreamException.Deleted deleted) {
+    public void onReadFailure(@Nullable Throwable readFailure) {
+        if (readFailure instanceof StreamException.Deleted deleted) {
             fail(deleted);
-        } else if (reading == null
-                || (unread instanceof StreamException refused && isPermanent(refused) && !reading.ended())) {
+        } else if (currentSegment == null
+                || (readFailure instanceof StreamException streamFailure
+                        && isPermanent(streamFailure)
+                        && !currentSegment.ended())) {
             // Only the metadata shows where the stream continues, so without it a reader at the tail would wait
             // forever.
-            recover(unread);
+            retryOrFail(readFailure);
         }
     }
 
     // ---- stall detection
 
-    private void guard() {
+    private void scheduleStallCheck() {
         stallTimer = loop.schedule(config.stallCheck().toNanos(), () -> {
             if (!closed) {
-                check();
-                guard();
+                checkForStall();
+                scheduleStallCheck();
             }
         });
     }
 
-    private void check() {
+    private void checkForStall() {
         SegmentCursor cursor = readAhead.cursor();
         long position = readAhead.position();
         boolean stuck = position == checkedPosition && cursor != null && position == readAhead.offset();
@@ -538,19 +547,19 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, RecordFol
             return;
         }
         follower.reload();
-        Futures.whenDone(cursor.behind(), loop, (behind, failed) -> {
+        Futures.whenDone(cursor.hasUnreadEntries(), loop, (hasUnread, failed) -> {
             if (closed || readAhead.cursor() != cursor || readAhead.position() != position) {
                 return;
             }
-            if (behind == null || !behind) {
-                fruitless = 0;
+            if (hasUnread == null || !hasUnread) {
+                stalledChecks = 0;
                 // There are no unread entries, so the reader is idle, not stalled.
                 progressNanos = loop.clock().nanos();
                 return;
             }
-            leave();
-            if (++fruitless > config.stallLimit()) {
-                fruitless = 0;
+            abandonSegment();
+            if (++stalledChecks > config.stallLimit()) {
+                stalledChecks = 0;
                 fail(new StreamException.ReadStalled(
                         "offset %d of stream %s is stored but is not delivered".formatted(position, name()), null));
             } else {

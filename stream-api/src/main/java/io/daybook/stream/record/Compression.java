@@ -17,7 +17,7 @@ final class Compression {
     // One byte of LZ4 input expands to at most this many bytes.
     private static final long LZ4_RATIO_MAX = 255;
     // The content size of a Zstandard frame that does not declare one.
-    private static final long ZSTD_UNSAID = -1;
+    private static final long ZSTD_SIZE_UNKNOWN = -1;
 
     private Compression() {}
 
@@ -32,31 +32,31 @@ final class Compression {
         int bound = codec == Codec.LZ4
                 ? LZ4.fastCompressor().maxCompressedLength(length)
                 : (int) Zstd.compressBound(length);
-        ByteBuf packed = allocator.directBuffer(headerBytes + bound, headerBytes + bound);
+        ByteBuf compressed = allocator.directBuffer(headerBytes + bound, headerBytes + bound);
         ByteBuffer from = plain.nioBuffer(index, length);
-        ByteBuffer to = packed.nioBuffer(headerBytes, bound);
+        ByteBuffer to = compressed.nioBuffer(headerBytes, bound);
         int size = codec == Codec.LZ4
                 ? LZ4.fastCompressor().compress(from, from.position(), length, to, to.position(), bound)
                 : zstd(from, length, to, bound);
         if (size > length - length / 10) {
-            packed.release();
+            compressed.release();
             return null;
         }
-        packed.writerIndex(headerBytes + size);
-        return packed;
+        compressed.writerIndex(headerBytes + size);
+        return compressed;
     }
 
     /**
-     * Decompresses a body into a new buffer that the caller owns. Borrows {@code packed}.
+     * Decompresses a body into a new buffer that the caller owns. Borrows {@code compressed}.
      *
      * @throws StreamException.Corrupt unless the result is exactly {@code plainLength} bytes
      */
     static ByteBuf decompress(
-            Codec codec, ByteBuf packed, int index, int length, int plainLength, ByteBufAllocator allocator) {
+            Codec codec, ByteBuf compressed, int index, int length, int plainLength, ByteBufAllocator allocator) {
         ByteBuf plain = allocator.directBuffer(Math.max(1, plainLength), Math.max(1, plainLength));
-        ByteBuf copy = packed.isDirect() && packed.nioBufferCount() == 1
-                ? packed.retainedSlice(index, length)
-                : allocator.directBuffer(Math.max(1, length)).writeBytes(packed, index, length);
+        ByteBuf copy = compressed.isDirect() && compressed.nioBufferCount() == 1
+                ? compressed.retainedSlice(index, length)
+                : allocator.directBuffer(Math.max(1, length)).writeBytes(compressed, index, length);
         boolean done = false;
         try {
             ByteBuffer from = copy.nioBuffer(copy.readerIndex(), length);
@@ -80,32 +80,32 @@ final class Compression {
         }
     }
 
-    /** Returns whether {@code packed} could decompress to {@code plainLength} bytes, without allocating that memory. */
-    static boolean mayBe(Codec codec, byte[] packed, int plainLength) {
-        if (packed.length == 0) {
+    /** Returns whether {@code compressed} could decompress to {@code plainLength} bytes, without allocating that memory. */
+    static boolean isPlausibleLength(Codec codec, byte[] compressed, int plainLength) {
+        if (compressed.length == 0) {
             return false;
         }
         return switch (codec) {
-            case NONE -> packed.length == plainLength;
-            case LZ4 -> plainLength <= LZ4_RATIO_MAX * packed.length;
+            case NONE -> compressed.length == plainLength;
+            case LZ4 -> plainLength <= LZ4_RATIO_MAX * compressed.length;
             case ZSTD -> {
-                long announced = Zstd.getFrameContentSize(packed);
-                yield announced == plainLength || announced == ZSTD_UNSAID;
+                long declared = Zstd.getFrameContentSize(compressed);
+                yield declared == plainLength || declared == ZSTD_SIZE_UNKNOWN;
             }
         };
     }
 
     /**
-     * Decompresses {@code packed} into {@code plain}, starting at index {@code at}.
+     * Decompresses {@code compressed} into {@code plain}, starting at index {@code at}.
      *
      * @throws StreamException.Corrupt unless the result is exactly {@code plainLength} bytes
      */
-    static void decompress(Codec codec, byte[] packed, byte[] plain, int at, int plainLength) {
+    static void decompress(Codec codec, byte[] compressed, byte[] plain, int at, int plainLength) {
         long size;
         try {
             size = codec == Codec.LZ4
-                    ? LZ4.safeDecompressor().decompress(packed, 0, packed.length, plain, at, plainLength)
-                    : Zstd.decompressByteArray(plain, at, plainLength, packed, 0, packed.length);
+                    ? LZ4.safeDecompressor().decompress(compressed, 0, compressed.length, plain, at, plainLength)
+                    : Zstd.decompressByteArray(plain, at, plainLength, compressed, 0, compressed.length);
         } catch (LZ4Exception | ZstdException damaged) {
             throw new StreamException.Corrupt(
                     "cannot use a body that does not decompress: " + damaged.getMessage(), damaged);

@@ -92,11 +92,11 @@ public sealed interface ControlRecord {
     record Unknown(int type) implements ControlRecord {}
 
     /** Encodes a control batch at {@code nextOffset}. Its last transaction id stays {@code stamp.txid()}. */
-    static RecordBatch encode(ControlRecord what, long nextOffset, BatchStamp stamp, ByteBufAllocator allocator) {
-        byte[] message = message(what).toByteArray();
+    static RecordBatch encode(ControlRecord control, long nextOffset, BatchStamp stamp, ByteBufAllocator allocator) {
+        byte[] message = message(control).toByteArray();
         int bodyLength = 1 + message.length;
         ByteBuf bytes = allocator.directBuffer(RecordFormat.HEADER_BYTES + bodyLength);
-        bytes.writeZero(RecordFormat.HEADER_BYTES).writeByte(what.type()).writeBytes(message);
+        bytes.writeZero(RecordFormat.HEADER_BYTES).writeByte(control.type()).writeBytes(message);
         BatchHeader header = new BatchHeader(
                 true,
                 Codec.NONE,
@@ -160,8 +160,8 @@ public sealed interface ControlRecord {
         }
     }
 
-    private static MessageLite message(ControlRecord what) {
-        if (what instanceof SegmentStart s) {
+    private static MessageLite message(ControlRecord control) {
+        if (control instanceof SegmentStart s) {
             return SegmentStartBody.newBuilder()
                     .setStreamId(s.streamId())
                     .setSeq(s.seq())
@@ -173,25 +173,25 @@ public sealed interface ControlRecord {
                     .addAllProducers(s.producers())
                     .build();
         }
-        if (what instanceof SegmentEnd e) {
+        if (control instanceof SegmentEnd e) {
             SegmentEndBody.Builder body = SegmentEndBody.newBuilder().setEndOffset(e.endOffset());
             if (e.nextSeq() != null && e.nextLedgerId() != null) {
                 body.setNextSeq(e.nextSeq()).setNextLedgerId(e.nextLedgerId());
             }
             return body.build();
         }
-        if (what instanceof Snapshot s) {
+        if (control instanceof Snapshot s) {
             return SnapshotBody.newBuilder().addAllProducers(s.producers()).build();
         }
-        if (what instanceof Seal s) {
+        if (control instanceof Seal s) {
             return SealBody.newBuilder().setSealedOffset(s.sealedOffset()).build();
         }
-        if (what instanceof Fence f) {
+        if (control instanceof Fence f) {
             return FenceBody.newBuilder().setValue(f.value()).build();
         }
-        if (what instanceof Noop) {
+        if (control instanceof Noop) {
             return NoopBody.getDefaultInstance();
         }
-        throw new IllegalArgumentException("a control batch of unknown type " + what.type() + " cannot be written");
+        throw new IllegalArgumentException("a control batch of unknown type " + control.type() + " cannot be written");
     }
 }

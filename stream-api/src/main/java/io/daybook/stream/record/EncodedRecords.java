@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable and thread-safe.
  */
 public final class EncodedRecords extends AbstractList<LogRecord> implements RandomAccess {
-    private static final BatchStamp NOWHERE = new BatchStamp(1, 0, 0, 0, false, 0, 0, 0);
+    private static final BatchStamp PLACEHOLDER_STAMP = new BatchStamp(1, 0, 0, 0, false, 0, 0, 0);
 
     private final EncodedBody body;
     private final long contentBytes;
@@ -50,7 +50,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         int sizeHint = (int) Math.min(RecordFormat.BODY_BYTES_MAX, bytes + 8L * records.size()) + 256;
         OpenBatch open = new OpenBatch(ByteBufAllocator.DEFAULT, 0, txids, false, sizeHint);
         records.forEach(open::add);
-        try (RecordBatch batch = open.seal(NOWHERE, codec)) {
+        try (RecordBatch batch = open.seal(PLACEHOLDER_STAMP, codec)) {
             BatchHeader header = batch.header();
             EncodedBody body = new EncodedBody(
                     header.codec(),
@@ -81,16 +81,16 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
         if (body.count() < 1 || body.count() > plain / 2) {
             // A record takes at least two bytes.
-            throw new StreamException.Invalid(
-                    "the request declares %d encoded records, which is impossible in %d bytes".formatted(body.count(), Math.max(0, plain)));
+            throw new StreamException.Invalid("the request declares %d encoded records, which is impossible in %d bytes"
+                    .formatted(body.count(), Math.max(0, plain)));
         }
         if (body.hasTxids() && (body.firstTxid() < 0 || body.firstTxid() > body.lastTxid())) {
             throw new StreamException.Invalid(
                     "encoded records cannot have txids from %d to %d".formatted(body.firstTxid(), body.lastTxid()));
         }
-        if (!Compression.mayBe(body.codec(), body.bytes(), plain)) {
-            throw new StreamException.Invalid(
-                    "%d bytes of encoded records cannot decompress to the declared %d bytes".formatted(body.bytes().length, plain));
+        if (!Compression.isPlausibleLength(body.codec(), body.bytes(), plain)) {
+            throw new StreamException.Invalid("%d bytes of encoded records cannot decompress to the declared %d bytes"
+                    .formatted(body.bytes().length, plain));
         }
         int crc = RecordFormat.crc(Unpooled.wrappedBuffer(body.bytes()), 0, body.bytes().length);
         if (crc != body.crc()) {
@@ -122,8 +122,8 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
             return plain.writerIndex(body.plainLength());
         } catch (StreamException.Corrupt damaged) {
             plain.release();
-            throw new StreamException.Invalid("encoded records do not decompress to the declared %d bytes"
-                    .formatted(body.plainLength()));
+            throw new StreamException.Invalid(
+                    "encoded records do not decompress to the declared %d bytes".formatted(body.plainLength()));
         }
     }
 
@@ -197,13 +197,13 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
 
     @Override
     public LogRecord get(int index) {
-        List<LogRecord> known = decoded;
-        if (known == null) {
-            try (RecordBatch batch = batch(0, null, NOWHERE, ByteBufAllocator.DEFAULT)) {
-                known = batch.records(0).stream().map(ReadRecord::content).toList();
+        List<LogRecord> records = decoded;
+        if (records == null) {
+            try (RecordBatch batch = batch(0, null, PLACEHOLDER_STAMP, ByteBufAllocator.DEFAULT)) {
+                records = batch.records(0).stream().map(ReadRecord::content).toList();
             }
-            decoded = known;
+            decoded = records;
         }
-        return known.get(index);
+        return records.get(index);
     }
 }

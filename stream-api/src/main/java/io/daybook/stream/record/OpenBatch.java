@@ -19,11 +19,11 @@ public final class OpenBatch {
     // Smaller bodies save too little to justify the cost of decompression.
     private static final int COMPRESS_FROM_BYTES = 128;
     // The number of producer frames reserved in the header if the first append is from an idempotent producer.
-    private static final int FRAMES_ROOM = 4;
+    private static final int RESERVED_FRAMES = 4;
 
     private final ByteBufAllocator allocator;
     private final long baseOffset;
-    private final boolean ownTxids;
+    private final boolean applicationTxids;
     // The index of the body in the buffer. The header is written directly before it.
     private final int bodyStart;
     private final ByteBuf bytes;
@@ -38,15 +38,16 @@ public final class OpenBatch {
      * Creates an empty batch.
      *
      * @param baseOffset the offset of the first record
-     * @param ownTxids whether every record has an application-assigned transaction id
-     * @param numbered whether the first append is from an idempotent producer
+     * @param applicationTxids whether every record has an application-assigned transaction id
+     * @param idempotent whether the first append is from an idempotent producer
      * @param sizeHint the expected size of the batch in bytes
      */
-    public OpenBatch(ByteBufAllocator allocator, long baseOffset, boolean ownTxids, boolean numbered, int sizeHint) {
+    public OpenBatch(
+            ByteBufAllocator allocator, long baseOffset, boolean applicationTxids, boolean idempotent, int sizeHint) {
         this.allocator = allocator;
         this.baseOffset = baseOffset;
-        this.ownTxids = ownTxids;
-        this.bodyStart = RecordFormat.HEADER_BYTES + (numbered ? FRAMES_ROOM * RecordFormat.FRAME_BYTES : 0);
+        this.applicationTxids = applicationTxids;
+        this.bodyStart = RecordFormat.HEADER_BYTES + (idempotent ? RESERVED_FRAMES * RecordFormat.FRAME_BYTES : 0);
         this.bytes = allocator.directBuffer(Math.max(sizeHint, 2 * bodyStart));
         // Leave space for the header, which seal() writes.
         bytes.writerIndex(bodyStart);
@@ -68,14 +69,14 @@ public final class OpenBatch {
      * @param size an upper bound on their encoded size
      * @param bytesMax the maximum size of a batch
      */
-    public boolean takes(@Nullable ProducerSequence producer, int records, int size, int bytesMax) {
+    public boolean fits(@Nullable ProducerSequence producer, int records, int size, int bytesMax) {
         int frames = producers != null ? producers.countWith(producer, records) : producer == null ? 0 : 1;
         return frames <= RecordFormat.FRAMES_MAX
                 && (long) size() + size + frames * RecordFormat.FRAME_BYTES <= bytesMax;
     }
 
     /** Declares that the next {@code records} records are one append of {@code producer}. */
-    public void begin(ProducerSequence producer, int records) {
+    public void beginAppend(ProducerSequence producer, int records) {
         if (producers == null) {
             producers = new ProducerFrames();
         }
@@ -88,7 +89,7 @@ public final class OpenBatch {
             firstTxid = record.txid();
         }
         long txidDelta = record.txid() - firstTxid;
-        if (ownTxids) {
+        if (applicationTxids) {
             Check.state(record.txid() >= lastTxid || count == 0, "txid %s after %s", record.txid(), lastTxid);
         }
         byte[] key = record.key();
@@ -99,7 +100,7 @@ public final class OpenBatch {
                 | (value == null ? RecordFormat.ATTR_TOMBSTONE : 0);
         Uvarint.write(bytes, bodySize(key, value, headers, txidDelta));
         bytes.writeByte(attrs);
-        if (ownTxids) {
+        if (applicationTxids) {
             Uvarint.write(bytes, txidDelta);
         }
         if (key != null) {
@@ -124,7 +125,7 @@ public final class OpenBatch {
      * the first record of the batch.
      */
     public void add(EncodedRecords records) {
-        Check.state(!ownTxids, "encoded records with txids at offset %s", baseOffset + count);
+        Check.state(!applicationTxids, "encoded records with txids at offset %s", baseOffset + count);
         records.writePlain(bytes);
         count += records.size();
     }
@@ -185,7 +186,7 @@ public final class OpenBatch {
                 used,
                 used.number() | flags(stamp),
                 headerLength,
-                RecordFormat.crcOfOwn(stored, stored.readerIndex() + headerLength, bodyLength),
+                RecordFormat.crcOfUnshared(stored, stored.readerIndex() + headerLength, bodyLength),
                 stamp.streamId(),
                 stamp.seq(),
                 stamp.epoch(),
@@ -195,8 +196,8 @@ public final class OpenBatch {
                 plainLength,
                 stamp.snapshotEntry(),
                 stamp.timestamp(),
-                ownTxids ? firstTxid : stamp.timestamp(),
-                ownTxids ? lastTxid : stamp.timestamp(),
+                applicationTxids ? firstTxid : stamp.timestamp(),
+                applicationTxids ? lastTxid : stamp.timestamp(),
                 stamp.fence(),
                 frames);
         RecordFormat.writeHeader(stored, header);
@@ -204,7 +205,7 @@ public final class OpenBatch {
     }
 
     private int flags(BatchStamp stamp) {
-        int flags = stamp.flags() | (ownTxids ? RecordFormat.FLAG_TXIDS : 0);
+        int flags = stamp.flags() | (applicationTxids ? RecordFormat.FLAG_TXIDS : 0);
         if (producers != null) {
             flags |= RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT | (producers.singles() ? RecordFormat.FLAG_SINGLES : 0);
         }
@@ -218,7 +219,7 @@ public final class OpenBatch {
 
     private int bodySize(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers, long txidDelta) {
         int size = 1 + (value == null ? 0 : value.length);
-        if (ownTxids) {
+        if (applicationTxids) {
             size += Uvarint.size(txidDelta);
         }
         if (key != null) {

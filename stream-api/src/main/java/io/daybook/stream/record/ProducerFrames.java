@@ -30,7 +30,7 @@ final class ProducerFrames {
             this.single = records == 1;
         }
 
-        boolean goesOnWith(ProducerSequence next, int record) {
+        boolean isContinuedBy(ProducerSequence next, int record) {
             return single
                     && record == firstRecord + records
                     && next.sequence() == first.sequence() + records
@@ -57,7 +57,7 @@ final class ProducerFrames {
         requests++;
         singles &= records == 1;
         Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
-        if (last != null && records == 1 && last.goesOnWith(request, firstRecord)) {
+        if (last != null && records == 1 && last.isContinuedBy(request, firstRecord)) {
             last.records++;
         } else {
             runs.add(new Run(request, firstRecord, records));

@@ -37,9 +37,9 @@ public final class RecordBatch implements AutoCloseable {
             int crc = RecordFormat.crc(entry, entry.readerIndex() + header.headerLength(), header.bodyLength());
             RecordFormat.corruptUnless(crc == header.bodyCrc(), "a batch body whose checksum does not match");
             return new RecordBatch(header, entry);
-        } catch (RuntimeException refused) {
+        } catch (RuntimeException invalid) {
             entry.release();
-            throw refused;
+            throw invalid;
         }
     }
 

@@ -160,7 +160,7 @@ public final class RecordFormat {
     }
 
     /** Computes a CRC32C without allocating. Uses the buffer's internal NIO view, so the buffer must not be shared. */
-    static int crcOfOwn(ByteBuf bytes, int index, int length) {
+    static int crcOfUnshared(ByteBuf bytes, int index, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.internalNioBuffer(index, length));
         return (int) crc.getValue();
@@ -176,7 +176,8 @@ public final class RecordFormat {
         int plain = header.bodyLengthUncompressed();
         corruptUnless(plain >= 0 && plain <= BODY_BYTES_MAX, "a batch body of %s bytes", plain);
         corruptUnless(
-                header.codec() != Codec.NONE || plain == header.bodyLength(), "an uncompressed body whose stored and uncompressed lengths differ");
+                header.codec() != Codec.NONE || plain == header.bodyLength(),
+                "an uncompressed body whose stored and uncompressed lengths differ");
         corruptUnless(
                 header.seq() >= 0 && header.epoch() >= 0 && header.snapshotEntry() >= 0 && header.fence() >= 0,
                 "a batch with negative numbers");
@@ -202,14 +203,14 @@ public final class RecordFormat {
             corruptUnless(header.firstTxid() <= header.lastTxid(), "transaction ids that decrease");
             corruptUnless(!header.hasTxids() || header.firstTxid() >= 0, "a negative transaction id");
         }
-        int free = 0;
+        int nextRecordIndex = 0;
         for (ProducerFrame frame : header.frames()) {
             corruptUnless(
-                    frame.firstRecordIndex() >= free
+                    frame.firstRecordIndex() >= nextRecordIndex
                             && frame.recordCount() >= 1
                             && frame.recordCount() <= header.recordCount() - frame.firstRecordIndex(),
                     "producer frames that overlap or reach past the records");
-            free = frame.firstRecordIndex() + frame.recordCount();
+            nextRecordIndex = frame.firstRecordIndex() + frame.recordCount();
         }
     }
 

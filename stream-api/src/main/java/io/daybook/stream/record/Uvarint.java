@@ -30,7 +30,8 @@ final class Uvarint {
             RecordFormat.corruptUnless(shift < 63 || b <= 1, "a batch body with a number of more than 64 bits");
             number |= (b & 0x7FL) << shift;
             if (b < 0x80) {
-                RecordFormat.corruptUnless(b != 0 || shift == 0, "a batch body with a number that is not in its shortest encoding");
+                RecordFormat.corruptUnless(
+                        b != 0 || shift == 0, "a batch body with a number that is not in its shortest encoding");
                 return number;
             }
         }

@@ -71,7 +71,7 @@ final class PendingBatch {
         OpenBatch batch = filling();
         ProducerSequence producer = request.options.producer();
         if (producer != null) {
-            batch.begin(producer, request.count);
+            batch.beginAppend(producer, request.count);
         }
         EncodedRecords encoded = request.encodedRecords();
         if (encoded != null && !encoded.body().hasTxids()) {
@@ -105,7 +105,7 @@ final class PendingBatch {
 
     /** Whether the records of {@code request} fit in, too, in a batch of {@code bytesMax}. */
     boolean takes(AppendRequest request, int bytesMax) {
-        return filling != null && filling.takes(request.options.producer(), request.count, request.size, bytesMax);
+        return filling != null && filling.fits(request.options.producer(), request.count, request.size, bytesMax);
     }
 
     /** Bytes, header included. */
@@ -224,7 +224,7 @@ final class PendingBatch {
             if (stored) {
                 ProducerSequence producer = request.options.producer();
                 if (producer != null) {
-                    part.filling().begin(producer, request.count);
+                    part.filling().beginAppend(producer, request.count);
                 }
                 int from = (int) (request.firstOffset - whole.baseOffset());
                 for (ReadRecord record : records.subList(from, from + request.count)) {

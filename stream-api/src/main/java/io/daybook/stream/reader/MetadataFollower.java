@@ -17,34 +17,34 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: confined to the reader's loop.
  */
-final class RecordFollower {
+final class MetadataFollower {
     private final StreamRecords records;
     private final Loop loop;
-    private final Duration patience;
+    private final Duration timeout;
     private final Listener listener;
 
-    private StreamMetadata record;
+    private StreamMetadata metadata;
     private MetaStore.@Nullable Watch watch;
     private boolean reading;
     private boolean readAgain;
     // Whether a delayed reload is scheduled.
-    private boolean refreshing;
+    private boolean reloadScheduled;
     private boolean closed;
 
-    RecordFollower(StreamRecords records, Loop loop, Duration patience, StreamMetadata record, Listener listener) {
+    MetadataFollower(StreamRecords records, Loop loop, Duration timeout, StreamMetadata metadata, Listener listener) {
         this.records = records;
         this.loop = loop;
-        this.patience = patience;
-        this.record = record;
+        this.timeout = timeout;
+        this.metadata = metadata;
         this.listener = listener;
     }
 
     /** Callbacks, invoked on the reader's loop. None is invoked after {@link #close}. */
     interface Listener {
-        void onRecord(StreamMetadata newer);
+        void onMetadata(StreamMetadata newer);
 
         /** Called when a read has failed. The previous metadata remains in use. */
-        void onUnread(@Nullable Throwable failure);
+        void onReadFailure(@Nullable Throwable failure);
     }
 
     void start() {
@@ -54,8 +54,8 @@ final class RecordFollower {
     }
 
     /** Returns the most recently read metadata. */
-    StreamMetadata record() {
-        return record;
+    StreamMetadata metadata() {
+        return metadata;
     }
 
     /** Rereads the metadata. */
@@ -68,16 +68,16 @@ final class RecordFollower {
             return;
         }
         reading = true;
-        Futures.whenDone(records.read(Deadline.after(loop.clock(), patience)), loop, (newer, failure) -> {
+        Futures.whenDone(records.read(Deadline.after(loop.clock(), timeout)), loop, (newer, failure) -> {
             reading = false;
             if (closed) {
                 return;
             }
             if (newer != null) {
-                record = newer;
-                listener.onRecord(newer);
+                metadata = newer;
+                listener.onMetadata(newer);
             } else {
-                listener.onUnread(failure);
+                listener.onReadFailure(failure);
             }
             if (readAgain) {
                 readAgain = false;
@@ -86,14 +86,14 @@ final class RecordFollower {
         });
     }
 
-    /** Rereads the metadata after {@code pause}, if {@code wanted} is still true then. */
-    void reloadLater(Duration pause, BooleanSupplier wanted) {
-        if (refreshing) {
+    /** Rereads the metadata after {@code delay}, if {@code wanted} is still true then. */
+    void reloadLater(Duration delay, BooleanSupplier wanted) {
+        if (reloadScheduled) {
             return;
         }
-        refreshing = true;
-        loop.schedule(pause.toNanos(), () -> {
-            refreshing = false;
+        reloadScheduled = true;
+        loop.schedule(delay.toNanos(), () -> {
+            reloadScheduled = false;
             if (wanted.getAsBoolean()) {
                 reload();
             }

@@ -16,28 +16,29 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: confined to the reader's loop.
  */
-final class LedgerAhead {
+final class LedgerPrefetcher {
     private final LedgerClient ledgers;
     private final OpenOptions options;
     private @Nullable LedgerId ledger;
     private @Nullable CompletableFuture<LedgerReader> opened;
 
-    LedgerAhead(LedgerClient ledgers, Loop loop) {
+    LedgerPrefetcher(LedgerClient ledgers, Loop loop) {
         this.ledgers = ledgers;
         this.options = OpenOptions.DEFAULT.withLoop(loop);
     }
 
-    /** Closes the prefetched ledger if {@code record} no longer lists it. */
-    void follow(StreamMetadata record) {
-        LedgerId ready = ledger;
-        if (ready != null && record.unended().stream().noneMatch(s -> s.ledger().equals(ready))) {
+    /** Closes the prefetched ledger if {@code metadata} no longer lists it. */
+    void discardIfUnlisted(StreamMetadata metadata) {
+        LedgerId prefetched = ledger;
+        if (prefetched != null
+                && metadata.unended().stream().noneMatch(s -> s.ledger().equals(prefetched))) {
             close();
         }
     }
 
-    /** Starts opening the ledger of the NEXT segment, if {@code record} has one. */
-    void prepare(StreamMetadata record) {
-        for (SegmentInfo segment : record.unended()) {
+    /** Starts opening the ledger of the NEXT segment, if {@code metadata} has one. */
+    void prefetch(StreamMetadata metadata) {
+        for (SegmentInfo segment : metadata.unended()) {
             if (segment.state() == SegmentInfo.State.NEXT && ledger == null) {
                 ledger = segment.ledger();
                 opened = ledgers.open(segment.ledger(), options);
@@ -47,13 +48,13 @@ final class LedgerAhead {
 
     /** Returns a reader for {@code wanted}, reusing the prefetched one if it matches. The caller must close it. */
     CompletableFuture<LedgerReader> open(LedgerId wanted) {
-        CompletableFuture<LedgerReader> ready = opened;
-        if (ready == null || !wanted.equals(ledger) || ready.isCompletedExceptionally()) {
+        CompletableFuture<LedgerReader> prefetched = opened;
+        if (prefetched == null || !wanted.equals(ledger) || prefetched.isCompletedExceptionally()) {
             return ledgers.open(wanted, options);
         }
         opened = null;
         ledger = null;
-        return ready;
+        return prefetched;
     }
 
     void close() {

@@ -24,21 +24,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: confined to the reader's loop.
  */
-final class OrderSearch {
-    private final StreamMetadata record;
+final class TimeOrTxidSearch {
+    private final StreamMetadata metadata;
     private final boolean byTxid;
     private final long value;
     private final LedgerClient ledgers;
     private final Loop loop;
-    private final Promise<Long> found;
+    private final Promise<Long> result;
 
-    private OrderSearch(StreamMetadata record, boolean byTxid, long value, LedgerClient ledgers, Loop loop) {
-        this.record = record;
+    private TimeOrTxidSearch(StreamMetadata metadata, boolean byTxid, long value, LedgerClient ledgers, Loop loop) {
+        this.metadata = metadata;
         this.byTxid = byTxid;
         this.value = value;
         this.ledgers = ledgers;
         this.loop = loop;
-        this.found = loop.promise();
+        this.result = loop.promise();
     }
 
     /**
@@ -47,15 +47,15 @@ final class OrderSearch {
      *
      * @param byTxid true if {@code value} is a txid, false if it is a time in milliseconds since the epoch
      */
-    static Promise<Long> find(StreamMetadata record, boolean byTxid, long value, LedgerClient ledgers, Loop loop) {
-        OrderSearch search = new OrderSearch(record, byTxid, value, ledgers, loop);
-        List<SegmentInfo> segments = record.segments();
+    static Promise<Long> find(StreamMetadata metadata, boolean byTxid, long value, LedgerClient ledgers, Loop loop) {
+        TimeOrTxidSearch search = new TimeOrTxidSearch(metadata, byTxid, value, ledgers, loop);
+        List<SegmentInfo> segments = metadata.segments();
         int from = 0;
         while (from < segments.size() && segments.get(from).ended() && search.last(segments.get(from)) < value) {
             from++;
         }
-        search.look(segments.subList(from, segments.size()), record.endOfEnded());
-        return search.found;
+        search.searchSegments(segments.subList(from, segments.size()), metadata.endOfEnded());
+        return search.result;
     }
 
     private long last(SegmentInfo segment) {
@@ -71,14 +71,14 @@ final class OrderSearch {
      *
      * @param end the known end offset of the preceding segments
      */
-    private void look(List<SegmentInfo> segments, long end) {
+    private void searchSegments(List<SegmentInfo> segments, long end) {
         if (segments.isEmpty()) {
-            answer(end);
+            complete(end);
             return;
         }
         SegmentInfo segment = segments.get(0);
         if (segment.state() == SegmentInfo.State.LOST) {
-            answer(segment.startOffset());
+            complete(segment.startOffset());
             return;
         }
         Futures.whenDone(
@@ -88,18 +88,18 @@ final class OrderSearch {
                         return;
                     }
                     long last = segment.ended() ? segment.lastEntry() : reader.lastAddConfirmed();
-                    halve(reader, 0, last + 1, last + 1, end, (entry, behind) -> {
+                    binarySearch(reader, 0, last + 1, last + 1, end, (entry, segmentEnd) -> {
                         if (entry == null) {
                             // No record in this segment matches.
                             reader.close();
-                            look(segments.subList(1, segments.size()), behind);
+                            searchSegments(segments.subList(1, segments.size()), segmentEnd);
                         } else {
-                            Futures.whenDone(scan(reader, entry), loop, (offset, unread) -> {
+                            Futures.whenDone(scan(reader, entry), loop, (offset, scanFailure) -> {
                                 reader.close();
                                 if (offset == null) {
-                                    fail(unread);
+                                    fail(scanFailure);
                                 } else {
-                                    answer(offset);
+                                    complete(offset);
                                 }
                             });
                         }
@@ -107,7 +107,7 @@ final class OrderSearch {
                 });
     }
 
-    private interface Halved {
+    private interface SearchCallback {
         /**
          * Receives the result of a binary search.
          *
@@ -121,9 +121,10 @@ final class OrderSearch {
      * Finds the first matching entry in {@code [low, high]}. The entry {@code high} is known to match, unless it equals
      * {@code missing}, which is one past the last entry.
      */
-    private void halve(LedgerReader reader, long low, long high, long missing, long end, Halved then) {
+    private void binarySearch(
+            LedgerReader reader, long low, long high, long missing, long end, SearchCallback callback) {
         if (low >= high) {
-            then.done(high == missing ? null : high, end);
+            callback.done(high == missing ? null : high, end);
             return;
         }
         long middle = low + (high - low) / 2;
@@ -136,15 +137,15 @@ final class OrderSearch {
             BatchHeader header;
             try (entries) {
                 header = RecordFormat.readHeader(entries.entries().get(0).payload());
-            } catch (StreamException refused) {
+            } catch (StreamException invalid) {
                 reader.close();
-                fail(refused);
+                fail(invalid);
                 return;
             }
             if (last(header) < value) {
-                halve(reader, middle + 1, high, missing, Math.max(end, header.endOffset()), then);
+                binarySearch(reader, middle + 1, high, missing, Math.max(end, header.endOffset()), callback);
             } else {
-                halve(reader, low, middle, missing, end, then);
+                binarySearch(reader, low, middle, missing, end, callback);
             }
         });
     }
@@ -170,25 +171,25 @@ final class OrderSearch {
                     }
                 }
                 offset.complete(first);
-            } catch (StreamException refused) {
-                offset.completeExceptionally(refused);
+            } catch (StreamException invalid) {
+                offset.completeExceptionally(invalid);
             }
         });
         return offset;
     }
 
-    private void answer(long offset) {
-        found.complete(Math.max(record.head(), offset));
+    private void complete(long offset) {
+        result.complete(Math.max(metadata.head(), offset));
     }
 
     private void fail(@Nullable Throwable failure) {
         if (failure instanceof StreamException known) {
-            found.completeExceptionally(known);
+            result.completeExceptionally(known);
         } else {
-            found.completeExceptionally(new StreamException.Unavailable(
+            result.completeExceptionally(new StreamException.Unavailable(
                     StreamException.Outcome.NOT_APPLIED,
                     "stream %s could not be searched: %s"
-                            .formatted(record.name(), failure == null ? "no response" : failure.getMessage()),
+                            .formatted(metadata.name(), failure == null ? "no response" : failure.getMessage()),
                     failure instanceof LedgerException ? failure : null));
         }
     }
