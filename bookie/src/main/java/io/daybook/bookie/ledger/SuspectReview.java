@@ -20,14 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets this bookie's suspect ledgers repaired, and clears them afterwards (R82).
+ * A background task that requests the repair of this bookie's suspect ledgers, and clears their suspect flag afterwards
+ * (R82).
  *
- * <p>The suspect flag on the bookie's disk is the durable statement that copies may be missing here. Each round clears
- * the flag of every closed ledger whose entries can all be read, and requests the repair of the others. A request that
- * gets lost, or a repair that a second loss undoes, is therefore made again without the help of an auditor. The round
- * also reports how many ledgers remain.
+ * <p>The suspect flag on the bookie's disk durably records that entries of a ledger may be missing here. Each round
+ * clears the flag of every closed ledger whose entries can all be read, and requests the repair of the others. A lost
+ * request, or a repair that a second loss undoes, is therefore repeated without the help of an auditor. Each round also
+ * reports how many suspect ledgers remain.
  *
- * <p>It reviews one ledger at a time, and then rests as long as that took. Belongs to its loop.
+ * <p>Ledgers are reviewed one at a time, each followed by a pause as long as its review. Belongs to its loop.
  */
 public final class SuspectReview {
     private static final Logger LOG = LoggerFactory.getLogger(SuspectReview.class);
@@ -36,9 +37,9 @@ public final class SuspectReview {
     private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
     private static final int PAGE_LEDGERS = 1000;
 
-    /** What the review asks of the cluster. Both methods are idempotent, and complete on the review's loop. */
+    /** The metadata operations that the review needs. Both are idempotent, and complete on the review's loop. */
     public interface Cluster {
-        /** Asks for this bookie's copies of {@code ledger}. */
+        /** Requests the re-replication of this bookie's copies of {@code ledger}. */
         Promise<Void> requestRepair(LedgerId ledger);
 
         /** Publishes the number of ledgers of which this bookie may lack copies. */
@@ -67,10 +68,14 @@ public final class SuspectReview {
     private boolean firstRound = true;
     private long cleared;
 
-    /** Whether the round has seen a suspect ledger that is not closed. Its metadata may name this bookie later. */
+    /** Whether this round has seen a suspect ledger that is not closed, whose metadata may list this bookie later. */
     private boolean sawOpenLedger;
 
-    /** @param trust clears the flag of a ledger, on the loop that owns it; see {@link HostedLedger#trust} */
+    /**
+     * Creates the task.
+     *
+     * @param clearSuspect clears the flag of a ledger, on the loop that owns it; see {@link HostedLedger#trust}
+     */
     public SuspectReview(
             TieredEntryStore store,
             LedgerMetadataStore ledgers,
@@ -103,7 +108,7 @@ public final class SuspectReview {
         }
     }
 
-    /** Runs a round, and completes with the ledgers that are still suspect and whose metadata names this bookie. */
+    /** Runs a round, and completes with the ledgers that are still suspect and whose metadata lists this bookie. */
     public Promise<List<LedgerId>> reviewNow() {
         return rounds.runNow()
                 .thenApply(done -> incomplete.stream().mapToObj(LedgerId::new).toList());

@@ -1,6 +1,6 @@
 /**
- * The {@link io.daybook.base.Internal} annotation. The packages below this one hold what all modules share: threads,
- * time, configuration, metrics, TLS and the interfaces to the outside.
+ * The {@link io.daybook.base.Internal} annotation. The subpackages contain the infrastructure that all modules share:
+ * threads, time, configuration, metrics, TLS, and the interfaces to the network, disks and metadata.
  */
 @NullMarked
 package io.daybook.base;

@@ -20,7 +20,7 @@ class AuditLogTest {
 
         assertThat(lines).hasSize(11);
         assertThat(lines.get(0)).isEqualTo("denied identity=client/app peer=10.0.0.9:4: READ ledger=7");
-        assertThat(lines.get(10)).isEqualTo("denied identity=none peer=10.0.0.9:4 unsaid=990: ADD ledger=8");
+        assertThat(lines.get(10)).isEqualTo("denied identity=none peer=10.0.0.9:4 suppressed=990: ADD ledger=8");
     }
 
     @Test

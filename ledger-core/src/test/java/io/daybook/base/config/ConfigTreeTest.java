@@ -103,7 +103,7 @@ final class ConfigTreeTest {
                         ConfigProblems.class,
                         thrown -> assertThat(thrown.problems())
                                 .containsExactly(
-                                        "daybook.yaml: 'bookie.journal.directory' is missing; say which directory to use, for example with --set"
+                                        "daybook.yaml: 'bookie.journal.directory' is missing; specify the directory to use, for example with --set"
                                                 + " bookie.journal.directory=DIR",
                                         "daybook.yaml:4: 'bookie.journal.group-size-max': '512KB' is not a size: the unit is one of B, KiB, MiB,"
                                                 + " GiB, TiB; did you mean KiB?",
@@ -260,8 +260,8 @@ final class ConfigTreeTest {
         assertThat(problems(file().value("bookie.journal.directory", "\u201c/data\u201d", 3)
                         .value("bookie.journal.name", "fa\u200bst", 4)))
                 .containsExactly(
-                        "daybook.yaml:3: 'bookie.journal.directory': \u201c/data\u201d stands in quotes of a text processor; use \" or none",
-                        "daybook.yaml:4: 'bookie.journal.name': 'fa\u200bst' is no name or path: its character 3 is U+200B (zero width"
+                        "daybook.yaml:3: 'bookie.journal.directory': \u201c/data\u201d is enclosed in typographic quotes; use \" or none",
+                        "daybook.yaml:4: 'bookie.journal.name': 'fa\u200bst' is not a valid name or path: its character 3 is U+200B (zero width"
                                 + " space); type it again");
     }
 

@@ -27,7 +27,7 @@ final class DataSizeTest {
         refuses("5", "the unit is missing");
         refuses("much", "write a whole number with its unit");
         refuses("", "write a whole number with its unit");
-        refuses("1.5GiB", "there is a '.' in its number; write a whole one");
+        refuses("1.5GiB", "there is a '.' in its number; write a whole number");
         refuses("-1KiB", "write a whole number with its unit");
         refuses("5parsecs", "the unit is one of B, KiB, MiB, GiB, TiB");
         refuses("99999999999999999999B", "too large");

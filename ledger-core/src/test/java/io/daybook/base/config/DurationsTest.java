@@ -30,7 +30,7 @@ final class DurationsTest {
         refuses("5 minutes", "did you mean min?");
         refuses("5msec", "did you mean ms?");
         refuses("5\u00b5s", "did you mean us?");
-        refuses("1,5s", "there is a ',' in its number; write a whole one");
+        refuses("1,5s", "there is a ',' in its number; write a whole number");
         refuses("soon", "write a whole number with its unit");
         refuses("10fortnights", "the unit is one of ns, us, ms, s, min, h, d");
         refuses("1000000000d", "too large");

@@ -7,17 +7,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says who was refused what, under the name {@code io.daybook.audit}: at most ten lines in ten seconds, the next of which counts those that were left out. Safe from any
- * thread.
+ * Logs denied requests to the logger {@code io.daybook.audit}. Output is limited to ten lines in ten seconds, and the
+ * next line after a suppression reports how many were suppressed. Thread-safe.
  */
 public final class AuditLog {
     private static final Logger LOG = LoggerFactory.getLogger("io.daybook.audit");
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final int LINES_MAX = 10; // in a period
+    // The maximum number of lines per period.
+    private static final int LINES_MAX = 10;
     private static final int LENGTH_MAX = 600;
 
     private final Consumer<String> lines;
-    private long sinceNanos; // guarded by this, as is all below
+    // The start of the current period. This field and those below are guarded by this.
+    private long sinceNanos;
     private int said;
     private long unsaid;
 
@@ -25,31 +27,31 @@ public final class AuditLog {
         this(line -> LOG.warn("{}", line));
     }
 
-    /** @param lines gets what would be logged */
+    /** Creates a log that passes its lines to {@code lines} instead of the logger. */
     public AuditLog(Consumer<String> lines) {
         this.lines = lines;
     }
 
     /**
-     * An identity was refused something.
+     * Logs a denied request, subject to the rate limit.
      *
-     * @param identity null if the peer has not proved any
-     * @param what such as {@code READ ledger=7}, or a sentence; stands last, since it may quote what a stranger has sent
+     * @param identity the authenticated identity, or null if the peer has none
+     * @param what the operation, such as {@code READ ledger=7}, or a reason; it is printed last because it may contain
+     *     untrusted input
      */
     public void denied(@Nullable String identity, String peer, String what, long nowNanos) {
-        long others = others(nowNanos);
-        if (others >= 0) {
+        long suppressedBefore = tryAcquire(nowNanos); if (suppressedBefore >= 0) {
             lines.accept("denied identity=%s peer=%s%s: %s"
                     .formatted(
                             identity == null ? "none" : clean(identity),
                             peer,
-                            others == 0 ? "" : " unsaid=" + others,
+                            suppressedBefore == 0 ? "" : " suppressed=" + suppressedBefore,
                             clean(what)));
         }
     }
 
-    /** How many denials were left out before this one; −1 if this one is to be left out, too. */
-    private synchronized long others(long now) {
+    /** Applies the rate limit. Returns -1 to suppress this line, or else the number of lines suppressed before it. */
+    private synchronized long tryAcquire(long now) {
         if (said == 0 || now - sinceNanos >= PERIOD_NANOS) {
             sinceNanos = now;
             said = 0;
@@ -64,7 +66,7 @@ public final class AuditLog {
         return before;
     }
 
-    /** On one line: a name that holds a line feed must not pass for a line of its own. */
+    /** Truncates the text and replaces control characters, so that untrusted input cannot forge a log line. */
     private static String clean(String text) {
         String visible = text.replaceAll("\\p{Cntrl}", "?");
         return visible.length() > LENGTH_MAX ? visible.substring(0, LENGTH_MAX) + "…" : visible;

@@ -4,19 +4,19 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import java.util.List;
 
-/** Everything that is wrong with a configuration, one sentence each; nothing was started with it. */
+/** Thrown when a configuration is invalid. It lists all problems that were found. Nothing has been started. */
 public final class ConfigProblems extends DaybookException {
     private static final long serialVersionUID = 1;
 
     private final transient List<String> problems;
 
-    /** One or more {@code problems}. */
+    /** Creates an exception for one or more problems. */
     public ConfigProblems(List<String> problems) {
         super(Advice.GIVE_UP, join(problems), null);
         this.problems = List.copyOf(problems);
     }
 
-    /** The problems, each a sentence that begins with where it is. */
+    /** Returns one message per problem. Each begins with the origin of the value, such as a file and line, if known. */
     public List<String> problems() {
         return problems;
     }

@@ -7,34 +7,35 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One section of a configuration: typed access to its keys, with defaults and bounds.
+ * One section of a configuration, with typed access to its keys, defaults and range checks.
  *
- * <p>Nothing here throws for a user's mistake: a missing, unparsable or out-of-bounds value is recorded as a problem (with
- * file and line where known) and the default, or a harmless stand-in, is returned, so that one load reports all
- * problems. Keys that nobody asked for are reported with the nearest key that was. One thread only.
+ * <p>These methods do not throw for invalid input. A missing, unparsable or out-of-range value is recorded as a
+ * problem, with file and line where known, and the default or a placeholder is returned. One run can therefore report
+ * all problems. Keys that no component has read are reported as unknown, with the most similar known key. Not
+ * thread-safe.
  *
  * @hidden
  */
 @Internal
 public interface ConfigSection {
 
-    /** The section below this one; empty if the file does not have it. */
+    /** Returns a subsection, which is empty if the configuration does not have it. */
     ConfigSection section(String name);
 
-    /** A path without default: its absence is a problem. */
+    /** Returns a required path. A missing value is recorded as a problem. */
     Path path(String key);
 
     Path path(String key, Path byDefault);
 
     List<Path> paths(String key, List<Path> byDefault);
 
-    /** A size in words ({@code 512KiB}) between {@code min} and {@code max}, both included. */
+    /** Returns a size with a unit, such as {@code 512KiB}, between {@code min} and {@code max} inclusive. */
     DataSize size(String key, DataSize byDefault, DataSize min, DataSize max);
 
-    /** A duration in words ({@code 10s}, {@code 5ms}, {@code 1h}) between {@code min} and {@code max}, both included. */
+    /** Returns a duration with a unit, such as {@code 10s}, between {@code min} and {@code max} inclusive. */
     Duration duration(String key, Duration byDefault, Duration min, Duration max);
 
-    /** A whole number between {@code min} and {@code max}, both included. */
+    /** Returns an integer between {@code min} and {@code max} inclusive. */
     int integer(String key, int byDefault, int min, int max);
 
     boolean bool(String key, boolean byDefault);
@@ -49,6 +50,6 @@ public interface ConfigSection {
                 .toList();
     }
 
-    /** Records a problem that only a comparison of several keys shows. */
+    /** Records a problem with {@code key} that the caller has detected, such as a conflict with another key. */
     void problem(String key, String sentence);
 }

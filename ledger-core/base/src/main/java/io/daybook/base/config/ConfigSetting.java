@@ -3,15 +3,16 @@ package io.daybook.base.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key that some component asked for: a line of docs/configuration.md and of {@code config show}.
+ * Describes a setting that a component has read. It corresponds to one line of {@code config show} and of
+ * docs/configuration.md. All values are formatted as they would be written in the configuration file.
  *
- * @param path such as {@code bookie.journal.group-size-max}
- * @param kind such as {@code size}
- * @param byDefault in words, or null if the operator must choose
- * @param min smallest value in words, or null if there is none
- * @param max largest value in words, or null if there is none
- * @param value in force, in words, or null if missing
- * @param origin where the value comes from: {@code default}, {@code environment}, {@code flag}, or file and line
+ * @param path the full key, such as {@code bookie.journal.group-size-max}
+ * @param kind the type of the value, such as {@code size}
+ * @param byDefault the default value, or null if the setting is required
+ * @param min the minimum value, or null if there is none
+ * @param max the maximum value, or null if there is none
+ * @param value the effective value, or null if it is missing
+ * @param origin the source of the value: the default, an environment variable, a flag, or a file and line
  */
 public record ConfigSetting(
         String path,
@@ -22,7 +23,7 @@ public record ConfigSetting(
         @Nullable String value,
         String origin) {
 
-    /** The environment variable that overrides this key. */
+    /** Returns the name of the environment variable that overrides this setting. */
     public String variable() {
         return variableOf(path);
     }

@@ -7,10 +7,15 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What file, environment and flags say, what was asked for, and what is wrong: shared by all sections of one {@link ConfigTree}. */
+/**
+ * The state that all sections of a {@link ConfigTree} share: the values from file, environment and flags, the settings
+ * that have been read, and the problems found.
+ */
 final class ConfigSources {
-    private static final int NAME_MAX = 200; // no key is half as long
-    private static final int SUGGESTIONS_MAX = 50; // a search each; who has more unknown keys has another file
+    // Longer keys are truncated in messages. Real keys are less than half as long.
+    private static final int NAME_MAX = 200;
+    // Each suggestion costs a search. A file with more unknown keys than this is probably the wrong file.
+    private static final int SUGGESTIONS_MAX = 50;
 
     private final String file;
     private final Map<String, ConfigValue> fileValues;
@@ -30,7 +35,9 @@ final class ConfigSources {
         this.environment = environment;
     }
 
-    /** What holds for {@code path}: flag, else environment, else file; null leaves the default. */
+    /**
+     * Returns the value of {@code path} from the flags, the environment or the file, in that order, or null if unset.
+     */
     @Nullable
     ConfigValue find(String path) {
         ConfigValue flag = flags.get(path);
@@ -45,7 +52,7 @@ final class ConfigSources {
         return fileValues.get(path);
     }
 
-    void asked(ConfigSetting setting) {
+    void recordRead(ConfigSetting setting) {
         asked.put(setting.path(), setting);
     }
 
@@ -53,7 +60,7 @@ final class ConfigSources {
         problems.add(origin.isEmpty() ? sentence : origin + ": " + sentence);
     }
 
-    /** Where {@code path} was given a value, else the file as a whole. */
+    /** Returns the origin of the value of {@code path}, or the name of the file if it is unset. */
     String origin(String path) {
         ConfigValue value = find(path);
         return value == null ? file : value.origin();
@@ -63,7 +70,7 @@ final class ConfigSources {
         return List.copyOf(asked.values());
     }
 
-    /** Problems found so far and every key that nobody asked for. */
+    /** Returns the problems found so far, plus one for each key that no component has read. */
     List<String> allProblems() {
         // Several components may read the same key.
         List<String> all = new ArrayList<>(problems.stream().distinct().toList());
@@ -95,14 +102,18 @@ final class ConfigSources {
                 return;
             }
             if (value.shape() == ConfigValue.Shape.SECTION && holdsValues(path, paths)) {
-                return; // its keys are reported one by one
+                // The keys in this section are reported individually.
+                return;
             }
             String hint = all.size() < SUGGESTIONS_MAX ? suggestion(path) : "";
             all.add("%s: unknown key '%s'%s".formatted(value.origin(), path, hint));
         });
     }
 
-    /** Of the environment only what begins as a section does: other DAYBOOK_ variables have other readers. */
+    /**
+     * Reports unknown environment variables, but only those with the prefix of a known section. Other DAYBOOK_
+     * variables are used by other parts of the program.
+     */
     private void unknownVariables(List<String> all) {
         TreeSet<String> known = new TreeSet<>();
         TreeSet<String> sections = new TreeSet<>();
@@ -120,7 +131,7 @@ final class ConfigSources {
         });
     }
 
-    /** Whether the file gives {@code path} keys of its own. */
+    /** Returns whether the file has keys nested under {@code path}. */
     boolean hasKeysBelow(String path) {
         return holdsValues(path, new TreeSet<>(fileValues.keySet()));
     }
@@ -148,7 +159,8 @@ final class ConfigSources {
         String name = path.substring(path.lastIndexOf('.') + 1);
         for (String key : asked.keySet()) {
             if (key.substring(key.lastIndexOf('.') + 1).equals(name)) {
-                return "; did you mean '%s'?".formatted(key); // the right key in the wrong section
+                // A known key was put into the wrong section.
+                return "; did you mean '%s'?".formatted(key);
             }
         }
         return nearest(path, asked.keySet());
@@ -170,7 +182,7 @@ final class ConfigSources {
         return best.isEmpty() ? "" : "; did you mean '%s'?".formatted(best);
     }
 
-    /** Insertions, deletions and replacements that turn {@code a} into {@code b} (Levenshtein). */
+    /** Returns the Levenshtein edit distance between two strings. */
     static int distance(String a, String b) {
         int[] previous = new int[b.length() + 1];
         int[] current = new int[b.length() + 1];

@@ -14,34 +14,37 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A configuration as file, environment and flags give it: flag over environment over file over default.
+ * A configuration merged from several sources. Flags override the environment, which overrides the file, which
+ * overrides the defaults.
  *
- * <p>Fill it with {@link #builder}, let each component read its section, then call {@link #check}, which throws all problems at once. One
- * thread only.
+ * <p>Create it with {@link #builder}, let each component read its section, and then call {@link #check}, which reports
+ * all problems together. Not thread-safe.
  */
 public final class ConfigTree implements ConfigSection {
     private final ConfigSources sources;
-    private final String prefix; // empty, or a path with a dot behind it
+    // The path of this section with a trailing dot, or empty for the root.
+    private final String prefix;
 
     private ConfigTree(ConfigSources sources, String prefix) {
         this.sources = sources;
         this.prefix = prefix;
     }
 
-    /** An empty tree whose values come from {@code file}, a name for messages; empty if there is no file. */
+    /** Returns a builder. {@code file} is the file name to use in messages, or empty if there is no file. */
     public static Builder builder(String file) {
         return new Builder(file);
     }
 
     /**
-     * The settings that a program gives as text, such as its {@link Properties}.
+     * Creates a configuration from key-value pairs, such as an application's {@link Properties}.
      *
-     * @param source a name for messages
-     * @param settings path to value, as in the file: {@code client.placement.policy} to {@code rack-aware}
+     * @param source the name of the source, for messages
+     * @param settings the values by full key, such as {@code client.placement.policy}
      */
     public static ConfigTree of(String source, Map<?, ?> settings) {
         Map<Object, Object> all = new LinkedHashMap<>(settings);
-        if (settings instanceof Properties properties) { // those that stand behind it count too
+        if (settings instanceof Properties properties) {
+            // Include the defaults of the Properties object, which its Map view omits.
             properties.stringPropertyNames().forEach(name -> all.put(name, properties.getProperty(name)));
         }
         Builder tree = builder(source);
@@ -51,7 +54,11 @@ public final class ConfigTree implements ConfigSection {
         return tree.build();
     }
 
-    /** Throws {@link ConfigProblems} unless all values were fine and all keys known. To be called after everyone has read. */
+    /**
+     * Validates the configuration. Call this after all components have read their settings.
+     *
+     * @throws ConfigProblems if a value is invalid or a key is unknown
+     */
     public void check() {
         List<String> problems = problems();
         if (!problems.isEmpty()) {
@@ -59,12 +66,12 @@ public final class ConfigTree implements ConfigSection {
         }
     }
 
-    /** What is wrong so far, unknown keys included; complete once everyone has read. */
+    /** Returns the problems found so far. Keys that no component has read yet are reported as unknown. */
     public List<String> problems() {
         return sources.allProblems();
     }
 
-    /** Every key that was asked for, in that order, with its bounds and the value in force. */
+    /** Returns every setting that has been read, in that order, with its range and effective value. */
     public List<ConfigSetting> settings() {
         return sources.settings();
     }
@@ -79,7 +86,8 @@ public final class ConfigTree implements ConfigSection {
     @Override
     public Path path(String key) {
         Path found = path(key, null, null);
-        return found == null ? Path.of("missing") : found; // never used: check() throws
+        // This placeholder is never used, because check() will throw.
+        return found == null ? Path.of("missing") : found;
     }
 
     @Override
@@ -108,7 +116,7 @@ public final class ConfigTree implements ConfigSection {
                 sources.problem(value.origin(), "'%s': %s".formatted(path, unusable.getMessage()));
             }
         }
-        sources.asked(new ConfigSetting(path, "paths", inWords, null, null, words(found), originOf(value)));
+        sources.recordRead(new ConfigSetting(path, "paths", inWords, null, null, words(found), originOf(value)));
         return found;
     }
 
@@ -144,7 +152,7 @@ public final class ConfigTree implements ConfigSection {
         if (value == null || value.shape() != Shape.LIST) {
             return ConfigSection.super.texts(key);
         }
-        sources.asked(new ConfigSetting(path, "text", "", null, null, String.join(",", value.items()), value.origin()));
+        sources.recordRead(new ConfigSetting(path, "text", "", null, null, String.join(",", value.items()), value.origin()));
         return value.items();
     }
 
@@ -154,7 +162,7 @@ public final class ConfigTree implements ConfigSection {
         sources.problem(sources.origin(path), "'%s': %s".formatted(path, sentence));
     }
 
-    // ---- private parts
+    // ---- parsing
 
     private <T extends Comparable<T>> T bounded(
             String key,
@@ -186,7 +194,7 @@ public final class ConfigTree implements ConfigSection {
                 sources.problem(value.origin(), "'%s': %s".formatted(path, unparsable.getMessage()));
             }
         }
-        sources.asked(new ConfigSetting(
+        sources.recordRead(new ConfigSetting(
                 path,
                 kind,
                 inWords.apply(byDefault),
@@ -210,9 +218,9 @@ public final class ConfigTree implements ConfigSection {
         } else if (byDefault == null && sources.find(path) == null) {
             sources.problem(
                     sources.origin(path),
-                    "'%s' is missing; say which directory to use, for example with --set %s=DIR".formatted(path, path));
+                    "'%s' is missing; specify the directory to use, for example with --set %s=DIR".formatted(path, path));
         }
-        sources.asked(new ConfigSetting(
+        sources.recordRead(new ConfigSetting(
                 path, "path", inWords, null, null, found == null ? null : found.toString(), originOf(value)));
         return found;
     }
@@ -230,7 +238,7 @@ public final class ConfigTree implements ConfigSection {
         return null;
     }
 
-    /** For a key that has others below it, or nothing behind its colon. */
+    /** Reports a key that needs a value, but has nested keys or nothing after its colon. */
     private void noValue(ConfigValue section, String path) {
         sources.problem(
                 section.origin(),
@@ -276,7 +284,7 @@ public final class ConfigTree implements ConfigSection {
         };
     }
 
-    /** Takes what a parser of the file, the environment and the command line found. */
+    /** Collects the values from a parsed file, the environment and the command line. */
     public static final class Builder {
         private final String file;
         private final Map<String, ConfigValue> fileValues = new LinkedHashMap<>();
@@ -287,31 +295,31 @@ public final class ConfigTree implements ConfigSection {
             this.file = file;
         }
 
-        /** A key with a value, at {@code line} (1 or more) of the file; {@code path} joins section names and key with dots. */
+        /** Adds a scalar value from the file. {@code path} is the full dotted key, and {@code line} starts at 1. */
         public Builder value(String path, String text, int line) {
             fileValues.put(path, new ConfigValue(Shape.SCALAR, List.of(text.strip()), at(line)));
             return this;
         }
 
-        /** A key with a list of values. */
+        /** Adds a list value from the file. */
         public Builder list(String path, List<String> items, int line) {
             fileValues.put(path, new ConfigValue(Shape.LIST, items, at(line)));
             return this;
         }
 
-        /** A key with keys below it, or none. */
+        /** Adds a key from the file that has nested keys, or no value at all. */
         public Builder section(String path, int line) {
             fileValues.put(path, new ConfigValue(Shape.SECTION, List.of(), at(line)));
             return this;
         }
 
-        /** An option of the command line, such as {@code --set path=text}. */
+        /** Adds a value from the command line, as in {@code --set path=text}. */
         public Builder flag(String path, String text) {
             flags.put(path, new ConfigValue(Shape.SCALAR, List.of(WrittenValue.plain(text)), "--set " + path));
             return this;
         }
 
-        /** The process's environment; only names that begin with {@code DAYBOOK_} count. */
+        /** Adds environment variables. Names that do not start with {@code DAYBOOK_} are skipped. */
         public Builder environment(Map<String, String> variables) {
             variables.forEach((name, value) -> {
                 if (name.startsWith("DAYBOOK_")) {
@@ -321,7 +329,7 @@ public final class ConfigTree implements ConfigSection {
             return this;
         }
 
-        /** The root section. */
+        /** Returns the root section. */
         public ConfigTree build() {
             return new ConfigTree(
                     new ConfigSources(

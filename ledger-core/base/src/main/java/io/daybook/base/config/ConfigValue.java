@@ -3,10 +3,10 @@ package io.daybook.base.config;
 import java.util.List;
 
 /**
- * What one source says about one key.
+ * The raw value of one key in one configuration source.
  *
- * @param shape a scalar has exactly one item, a section none
- * @param origin such as {@code daybook.yaml:12}
+ * @param shape whether the value is a scalar (exactly one item), a list, or a section (no items)
+ * @param origin where the value was found, such as {@code daybook.yaml:12}
  */
 record ConfigValue(Shape shape, List<String> items, String origin) {
 

@@ -3,9 +3,9 @@ package io.daybook.base.config;
 import java.util.List;
 
 /**
- * An amount of bytes, written in words such as {@code 512KiB} or {@code 5MiB}.
+ * An amount of data in bytes. Its text form has a binary unit, as in {@code 512KiB} or {@code 5MiB}.
  *
- * @param bytes 0 or more
+ * @param bytes the number of bytes, which must not be negative
  */
 public record DataSize(long bytes) implements Comparable<DataSize> {
     private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
@@ -17,25 +17,31 @@ public record DataSize(long bytes) implements Comparable<DataSize> {
         }
     }
 
+    /** Returns a size of {@code n} bytes. */
     public static DataSize bytes(long n) {
         return new DataSize(n);
     }
 
+    /** Returns a size of {@code n} KiB (1,024 bytes each). */
     public static DataSize kibibytes(long n) {
         return new DataSize(Math.multiplyExact(n, 1L << 10));
     }
 
+    /** Returns a size of {@code n} MiB (1,024 KiB each). */
     public static DataSize mebibytes(long n) {
         return new DataSize(Math.multiplyExact(n, 1L << 20));
     }
 
+    /** Returns a size of {@code n} GiB (1,024 MiB each). */
     public static DataSize gibibytes(long n) {
         return new DataSize(Math.multiplyExact(n, 1L << 30));
     }
 
     /**
-     * Reads {@code 512KiB}: a whole number and one of B, KiB, MiB, GiB, TiB. Throws IllegalArgumentException with a sentence that says what
-     * to write instead.
+     * Parses a size such as {@code 512KiB}.
+     *
+     * @param text an integer followed by B, KiB, MiB, GiB or TiB
+     * @throws IllegalArgumentException if the text is not a valid size; the message describes the expected form
      */
     public static DataSize parse(String text) {
         Quantity quantity = Quantity.parse(text, "a size", "512KiB, 5MiB or 1GiB");
@@ -47,7 +53,11 @@ public record DataSize(long bytes) implements Comparable<DataSize> {
         return new DataSize(quantity.times(factor, text));
     }
 
-    /** The size as an int; fails for 2 GiB and more. */
+    /**
+     * Returns the number of bytes as an int.
+     *
+     * @throws ArithmeticException if the size is 2 GiB or more
+     */
     public int intBytes() {
         return Math.toIntExact(bytes);
     }
@@ -67,7 +77,9 @@ public record DataSize(long bytes) implements Comparable<DataSize> {
         return Long.compare(bytes, other.bytes);
     }
 
-    /** In the largest unit that divides it: {@code 512KiB}, {@code 1000B}. */
+    /**
+     * Formats the size in the largest unit up to GiB that divides it evenly, such as {@code 512KiB} or {@code 1000B}.
+     */
     @Override
     public String toString() {
         if (bytes != 0 && bytes % (1L << 30) == 0) {

@@ -4,20 +4,22 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Durations in words: {@code 5ms}, {@code 10s}, {@code 10min}, {@code 1h}, {@code 7d}. */
+/** Parses and formats durations such as {@code 5ms}, {@code 10s}, {@code 10min}, {@code 1h} and {@code 7d}. */
 public final class Durations {
     private static final List<String> UNITS = List.of("ns", "us", "ms", "s", "min", "h", "d");
     private static final List<Long> NANOS =
             List.of(1L, 1_000L, 1_000_000L, 1_000_000_000L, 60_000_000_000L, 3_600_000_000_000L, 86_400_000_000_000L);
 
-    /** How units begin that people write instead, and what they may have meant; the first that fits counts. */
+    /** Maps prefixes of unrecognized units to the unit to suggest. The first match wins. */
     private static final String[][] BEGINNINGS = {
         {"mil", "ms"},
         {"ms", "ms"},
         {"mic", "us"},
         {"u", "us"},
-        {"\u00b5", "us"}, // micro sign
-        {"\u03bc", "us"}, // Greek mu
+        // The micro sign.
+        {"\u00b5", "us"},
+        // The Greek letter mu.
+        {"\u03bc", "us"},
         {"m", "min"},
         {"n", "ns"},
         {"s", "s"},
@@ -28,8 +30,9 @@ public final class Durations {
     private Durations() {}
 
     /**
-     * Reads a whole number and one of ns, us, ms, s, min, h, d; at most 292 years. Throws IllegalArgumentException with a sentence that
-     * says what to write instead.
+     * Parses an integer followed by ns, us, ms, s, min, h or d. The maximum is 292 years.
+     *
+     * @throws IllegalArgumentException if the text is not a valid duration; the message describes the expected form
      */
     public static Duration parse(String text) {
         Quantity quantity = Quantity.parse(text, "a duration", "5ms, 10s or 1h");
@@ -41,7 +44,7 @@ public final class Durations {
         return Duration.ofNanos(quantity.times(factor, text));
     }
 
-    /** In the largest unit that divides it: {@code 90s}, {@code 2h}. */
+    /** Formats a duration in the largest unit that divides it evenly, such as {@code 90s} or {@code 2h}. */
     public static String format(Duration duration) {
         if (duration.isZero()) {
             return "0s";

@@ -2,12 +2,12 @@ package io.daybook.base.config;
 
 import java.util.List;
 
-/** A whole number with a unit, as written; what sizes and durations have in common. */
+/** An integer with a unit that has not been interpreted yet. Used to parse both sizes and durations. */
 record Quantity(long number, String unit) {
 
     /**
-     * Splits {@code text}, in which digits of any script and blanks of any kind count; {@code what} and {@code examples} are for the
-     * sentence when it cannot be.
+     * Splits {@code text} into number and unit. Any Unicode digits and spaces are accepted. {@code what} and
+     * {@code examples} are used in error messages.
      */
     static Quantity parse(String text, String what, String examples) {
         String trimmed = WrittenValue.blanks(text).strip();
@@ -22,7 +22,7 @@ record Quantity(long number, String unit) {
         }
         if (unit.length() > 1 && Character.isDigit(unit.charAt(1)) && !Character.isLetterOrDigit(unit.charAt(0))) {
             throw new IllegalArgumentException(
-                    "'%s' is not %s: there is a '%c' in its number; write a whole one, if need be in a smaller unit, such as %s"
+                    "'%s' is not %s: there is a '%c' in its number; write a whole number, if necessary in a smaller unit, such as %s"
                             .formatted(text, what, unit.charAt(0), examples));
         }
         if (unit.isEmpty()) {
@@ -36,7 +36,7 @@ record Quantity(long number, String unit) {
         }
     }
 
-    /** The factor that stands where {@code unit} does, or 0. */
+    /** Returns the element of {@code factors} that corresponds to {@code unit}, or 0 if the unit is unknown. */
     static long factor(String unit, List<String> units, List<Long> factors) {
         int place = units.indexOf(unit);
         return place < 0 ? 0 : factors.get(place);

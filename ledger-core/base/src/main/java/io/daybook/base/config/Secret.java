@@ -11,7 +11,9 @@ import java.security.MessageDigest;
 import java.util.Collections;
 import java.util.Set;
 
-/** Text that no log, message or page may show, such as a token. */
+/**
+ * A sensitive string, such as a token, that must not appear in logs, messages or web pages. {@link #toString} hides it.
+ */
 public final class Secret {
     private static final Set<PosixFilePermission> OF_OTHERS = PosixFilePermissions.fromString("---rwxrwx");
 
@@ -25,29 +27,33 @@ public final class Secret {
         return new Secret(text);
     }
 
-    /** What stands in {@code file}, without blanks around it. Fails as {@link #checkPrivate} does. */
+    /** Reads a secret from a file, and strips surrounding white space. The file must pass {@link #checkPrivate}. */
     public static Secret in(Path file) throws IOException {
         checkPrivate(file);
         return new Secret(Files.readString(file).strip());
     }
 
-    /** Fails with a reason that names no secret if others than the owner of {@code file} may use it, where file systems tell them apart. */
+    /**
+     * Checks that only the owner of {@code file} has access to it, if the file system has POSIX permissions.
+     *
+     * @throws IOException if the group or others have any permission; the message does not contain the secret
+     */
     public static void checkPrivate(Path file) throws IOException {
         if (file.getFileSystem().supportedFileAttributeViews().contains("posix")
                 && !Collections.disjoint(Files.getPosixFilePermissions(file), OF_OTHERS)) {
             throw new FileSystemException(
                     file.toString(),
                     null,
-                    "it holds a secret, and others than its owner may use it; say chmod 600 " + file);
+                    "it holds a secret, but is accessible to users other than its owner; run chmod 600 " + file);
         }
     }
 
-    /** The text, for whoever has to send or check it. */
+    /** Returns the secret text, for code that has to send or verify it. */
     public String reveal() {
         return text;
     }
 
-    /** Takes as long whatever stands in either. */
+    /** Compares in constant time, to prevent timing attacks. */
     @Override
     public boolean equals(Object other) {
         return other instanceof Secret secret

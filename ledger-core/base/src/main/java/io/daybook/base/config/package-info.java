@@ -1,10 +1,10 @@
 /**
- * Settings as immutable records: a {@link io.daybook.base.config.ConfigSection} hands each record its values with units
- * and collects every problem, so that all of them are reported at once.
+ * Configuration parsing. Each component reads its settings from a {@link io.daybook.base.config.ConfigSection} into an
+ * immutable record. Problems are collected, and reported together as {@link io.daybook.base.config.ConfigProblems}.
  *
- * <p>Read {@link io.daybook.base.config.ConfigTree}, which holds what file, environment and flags said and lists every problem as {@link
- * io.daybook.base.config.ConfigProblems}; then {@link io.daybook.base.config.DataSize} and {@link io.daybook.base.config.Durations} for units.
- * Who parses a file is not known here: the command line fills the tree from YAML.
+ * <p>{@link io.daybook.base.config.ConfigTree} merges the file, the environment and the flags.
+ * {@link io.daybook.base.config.DataSize} and {@link io.daybook.base.config.Durations} parse values with units. This
+ * package does not parse files: the command-line program fills the tree from YAML.
  */
 @NullMarked
 package io.daybook.base.config;

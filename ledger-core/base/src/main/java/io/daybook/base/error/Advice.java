@@ -1,13 +1,13 @@
 package io.daybook.base.error;
 
-/** What the catcher of a {@link DaybookException} should do next. */
+/** The action that a caller should take after a {@link DaybookException}. */
 public enum Advice {
-    /** The same call may succeed later. */
+    /** The same call may succeed if it is retried later. */
     RETRY,
-    /** The same call may succeed at another server. */
+    /** The same call may succeed on another server. */
     RETRY_ELSEWHERE,
-    /** This handle is finished; open a new one. */
+    /** The reader, writer or other handle is no longer usable. Open a new one. */
     REOPEN,
-    /** Trying again cannot help. */
+    /** Retrying will not help. */
     GIVE_UP
 }

@@ -1,6 +1,6 @@
 package io.daybook.base.error;
 
-/** A bug: something that must always hold does not. The component stops instead of continuing (R96). */
+/** Thrown when an internal invariant is violated, which indicates a bug. The affected component stops (R96). */
 public final class BrokenInvariantException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

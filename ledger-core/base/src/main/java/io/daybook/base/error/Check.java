@@ -4,27 +4,27 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Preconditions and invariants; always on, also in production. The forms for numbers make no garbage as long as all is well: as objects, they
- * would be made for each check.
+ * Checks for preconditions and invariants, which are also enabled in production. The overloads with {@code long}
+ * parameters avoid boxing and varargs allocation on hot paths.
  */
 public final class Check {
     private Check() {}
 
-    /** Throws IllegalArgumentException, a caller's mistake, unless {@code ok}. */
+    /** Throws {@link IllegalArgumentException} with a formatted message unless {@code ok}. */
     public static void argument(boolean ok, String format, Object... values) {
         if (!ok) {
             throw new IllegalArgumentException(format.formatted(values));
         }
     }
 
-    /** As {@link #argument(boolean, String, Object...)}, for one number. */
+    /** Checks an argument, with one number for the message. */
     public static void argument(boolean ok, String format, long value) {
         if (!ok) {
             throw new IllegalArgumentException(format.formatted(value));
         }
     }
 
-    /** As {@link #argument(boolean, String, Object...)}, for two numbers. */
+    /** Checks an argument, with two numbers for the message. */
     public static void argument(boolean ok, String format, long value, long another) {
         if (!ok) {
             throw new IllegalArgumentException(format.formatted(value, another));
@@ -45,28 +45,28 @@ public final class Check {
         return value;
     }
 
-    /** Throws {@link BrokenInvariantException}, a bug of ours that must stop the component, unless {@code ok}. */
+    /** Throws {@link BrokenInvariantException}, which indicates a bug and stops the component, unless {@code ok}. */
     public static void state(boolean ok, String format, Object... values) {
         if (!ok) {
             throw new BrokenInvariantException(format.formatted(values));
         }
     }
 
-    /** As {@link #state(boolean, String, Object...)}, for one number. */
+    /** Checks an invariant, with one number for the message. */
     public static void state(boolean ok, String format, long value) {
         if (!ok) {
             throw new BrokenInvariantException(format.formatted(value));
         }
     }
 
-    /** As {@link #state(boolean, String, Object...)}, for two numbers. */
+    /** Checks an invariant, with two numbers for the message. */
     public static void state(boolean ok, String format, long value, long another) {
         if (!ok) {
             throw new BrokenInvariantException(format.formatted(value, another));
         }
     }
 
-    /** As {@link #state(boolean, String, Object...)}, for three numbers. */
+    /** Checks an invariant, with three numbers for the message. */
     public static void state(boolean ok, String format, long value, long another, long third) {
         if (!ok) {
             throw new BrokenInvariantException(format.formatted(value, another, third));

@@ -2,7 +2,10 @@ package io.daybook.base.error;
 
 import org.jspecify.annotations.Nullable;
 
-/** Root of all failures that Daybook reports to callers. The message says what failed, which object, and what to do. */
+/**
+ * The base class of all failures that Daybook reports to callers. The message says what failed, on which object, and
+ * what to do. Programs can use {@link #advice} to decide whether to retry.
+ */
 public abstract class DaybookException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -13,7 +16,7 @@ public abstract class DaybookException extends RuntimeException {
         this.advice = advice;
     }
 
-    /** What to do next. */
+    /** Returns the action that the caller should take. */
     public final Advice advice() {
         return advice;
     }

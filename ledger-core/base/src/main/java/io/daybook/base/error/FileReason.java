@@ -8,11 +8,13 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 
-/** Why something could not be done with a file, in words: the messages of {@code java.nio.file} often name the file and nothing else. */
+/**
+ * Describes file system errors for users. The messages of {@code java.nio.file} exceptions often contain only the path.
+ */
 public final class FileReason {
     private FileReason() {}
 
-    /** Such as {@code /data/journal: permission denied}. */
+    /** Returns the path and the reason, such as {@code /data/journal: permission denied}. */
     public static String of(IOException problem) {
         return problem instanceof FileSystemException file
                 ? "%s: %s".formatted(file.getFile(), reason(file))

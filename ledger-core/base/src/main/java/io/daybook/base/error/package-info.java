@@ -1,8 +1,7 @@
 /**
- * What can go wrong, as types: {@link io.daybook.base.error.DaybookException} with its {@link
- * io.daybook.base.error.Advice}, and {@link io.daybook.base.error.Check} for what must never be false.
- *
- * <p>Each front package has one sealed family below {@code DaybookException}. Nothing here knows threads or I/O.
+ * Error handling. {@link io.daybook.base.error.DaybookException} is the base class of all reported failures, and
+ * carries an {@link io.daybook.base.error.Advice}. Each API defines one sealed hierarchy of subclasses.
+ * {@link io.daybook.base.error.Check} verifies preconditions and invariants.
  */
 @NullMarked
 package io.daybook.base.error;

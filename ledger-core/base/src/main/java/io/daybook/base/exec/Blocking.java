@@ -4,14 +4,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 
-/** For threads of applications, which may wait: those that serve connections are refused it. */
+/** Waits for futures on application threads. Waiting on an I/O thread is rejected by {@link LoopFuture}. */
 public final class Blocking {
     private Blocking() {}
 
     /**
-     * The result once it is there. Throws the failure itself, with a note of who waited.
+     * Waits for {@code result} and returns its value. A failure is thrown unwrapped, with the waiting thread's stack
+     * trace attached as a suppressed exception.
      *
-     * @param whenInterrupted what to throw if the thread is interrupted meanwhile; it stays so, and the result is cancelled, since nobody will ever take it
+     * @param whenInterrupted creates the exception to throw on an interrupt; the thread's interrupt flag is restored,
+     *     and {@code result} is cancelled
      */
     public static <T> T await(
             CompletableFuture<T> result, Function<InterruptedException, RuntimeException> whenInterrupted) {
@@ -26,7 +28,8 @@ public final class Blocking {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             if (!result.cancel(false) && !result.isCompletedExceptionally()) {
-                return result.join(); // it came in the same moment
+                // The result arrived at the same time as the interrupt.
+                return result.join();
             }
             throw whenInterrupted.apply(e);
         }

@@ -7,10 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of a component that stands on threads and connections of its own: closes its parts once, in order, whoever asks and however often.
+ * Closes the parts of a component that has its own threads and connections. The parts are closed in order and only
+ * once, however often {@link #close} is called.
  *
- * <p><b>Threads.</b> Safe from any thread. A call returns when all parts are closed; on a thread that serves connections, which may be one of those to be
- * ended, it returns at once and a thread of its own does the work.
+ * <p>Thread safety: may be called from any thread. A call normally returns when all parts are closed. On an I/O thread,
+ * which may be among the threads to stop, it returns immediately and a new thread closes the parts.
  */
 public final class Closing {
     private static final Logger LOG = LoggerFactory.getLogger(Closing.class);
@@ -21,15 +22,20 @@ public final class Closing {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     /**
-     * @param what is closed, in words
-     * @param parts each closes one, and may wait
+     * Creates an instance.
+     *
+     * @param component the name of the component, for log messages
+     * @param parts the actions that close the parts, which may block
      */
     public Closing(String what, List<Runnable> parts) {
         this.what = what;
         this.parts = List.copyOf(parts);
     }
 
-    /** Closes all parts, or waits for who does. Never throws: a part that fails is logged, and the others are closed all the same. */
+    /**
+     * Closes all parts, or waits for the thread that is closing them. If a part fails, the failure is logged and the
+     * remaining parts are still closed.
+     */
     public void close() {
         boolean first = begun.compareAndSet(false, true);
         if (Threads.serving()) {
@@ -39,7 +45,8 @@ public final class Closing {
             }
             return;
         }
-        boolean interrupted = Thread.interrupted(); // finish closing, then tell the caller
+        // Clear the interrupt flag while closing, and restore it afterwards.
+        boolean interrupted = Thread.interrupted();
         if (first) {
             closeParts();
         } else {
@@ -56,7 +63,7 @@ public final class Closing {
                 try {
                     part.run();
                 } catch (RuntimeException failure) {
-                    LOG.warn("a part of {} could not be closed; the others are", what, failure);
+                    LOG.warn("cannot close a part of {}; closing the remaining parts", what, failure);
                 }
             }
         } finally {

@@ -5,7 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Told of an exception that left a task or a thread: a bug, after which the component it happened in must stop.
+ * Handles an uncaught exception from a task or thread. Such an exception indicates a bug, so the affected component
+ * must stop.
  *
  * @hidden
  */
@@ -14,19 +15,19 @@ import org.slf4j.LoggerFactory;
 public interface FailureHandler {
 
     /**
-     * Called once, on the thread that failed, after which that thread does no more work.
+     * Called once, on the failed thread, which then does no more work.
      *
-     * @param name of the loop or thread
+     * @param name the name of the loop or thread
      */
     void onFailure(String name, Throwable failure);
 
-    /** Writes the failure to the log as an ERROR; the loop that failed stops by itself. */
+    /** Returns a handler that only logs the failure as an error. The failed loop stops regardless. */
     static FailureHandler logging() {
         return LoggedFailure.INSTANCE;
     }
 
     /**
-     * The default handler, apart so that an interface needs no public logger.
+     * The default handler. It is a separate type because a logger field in the interface would be public.
      *
      * @hidden
      */
@@ -37,7 +38,7 @@ public interface FailureHandler {
 
         @Override
         public void onFailure(String name, Throwable failure) {
-            LOG.error("{} stopped because of a failure that nothing handled; restart the component", name, failure);
+            LOG.error("{} stopped because of an unhandled failure; restart the component", name, failure);
         }
     }
 }

@@ -12,13 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** What users of futures share: the failure without its wrapping, and a last stage that hides no bug. */
+/** Helpers for futures: unwrapping failures, and registering callbacks whose exceptions are not lost. */
 public final class Futures {
     private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
 
     private Futures() {}
 
-    /** The failure that was reported, without CompletionException and ExecutionException around it. */
+    /**
+     * Returns the underlying failure, without any {@link CompletionException} or {@link ExecutionException} wrappers.
+     */
     public static Throwable cause(Throwable failure) {
         Throwable cause = failure;
         while ((cause instanceof CompletionException || cause instanceof ExecutionException)
@@ -28,12 +30,18 @@ public final class Futures {
         return cause;
     }
 
-    /** The same result for a caller, who gets failures without wrapping, and may do with the future what he likes. */
+    /**
+     * Returns a copy of {@code future} for an application. The copy has unwrapped failures, and completing or
+     * cancelling it does not affect the original.
+     */
     public static <T extends @Nullable Object> CompletableFuture<T> own(CompletableFuture<T> future) {
         return own(future, unwanted -> {});
     }
 
-    /** As the other; {@code unwanted} gets a result that comes when the caller has given up waiting. */
+    /**
+     * Returns a copy of {@code future} for an application, with unwrapped failures. If the application has already
+     * completed or cancelled the copy, the value is passed to {@code unwanted}, which can release it.
+     */
     public static <T extends @Nullable Object> CompletableFuture<T> own(
             CompletableFuture<T> future, Consumer<T> unwanted) {
         CompletableFuture<T> own = new CompletableFuture<>();
@@ -48,8 +56,8 @@ public final class Futures {
     }
 
     /**
-     * Calls {@code next} with the result, or the unwrapped failure, once {@code future} completes. An exception that leaves {@code next}
-     * is a bug: it is thrown on {@code loop} instead of vanishing in a stage that nobody looks at.
+     * Calls {@code next} with the value or the unwrapped failure when {@code future} completes. An exception from
+     * {@code next} is a bug. It is rethrown on {@code loop}, so that it is not lost in an unobserved stage.
      */
     public static <T extends @Nullable Object> void whenDone(
             CompletableFuture<T> future, Loop loop, BiConsumer<@Nullable T, @Nullable Throwable> next) {

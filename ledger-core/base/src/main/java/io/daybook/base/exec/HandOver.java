@@ -5,23 +5,28 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries items from any thread to one loop in the order they were put, with one wake-up however many are waiting. Bounded by its
- * users, who reserve room before they put.
+ * A lock-free queue from any number of threads to one loop. It preserves insertion order, and needs only one wake-up
+ * for a whole batch of items.
+ *
+ * <p>The queue is unbounded. Callers must limit their own usage before they add items.
  */
 public final class HandOver<T> {
     private static final Link<?> CLOSED = new Link<>("");
 
     private final Loop loop;
+    // The top of a linked stack of the items, ordered from newest to oldest.
     private final AtomicReference<@Nullable Link<?>> newest =
-            new AtomicReference<>(); // the rest behind it, newest to oldest
+            new AtomicReference<>();
 
     public HandOver(Loop loop) {
         this.loop = loop;
     }
 
     /**
-     * Adds an item; true if nobody has been woken for what is there: the caller must wake the loop. Any thread. Throws RejectedExecutionException once
-     * closed.
+     * Adds an item. May be called from any thread.
+     *
+     * @return true if the queue was empty, in which case the caller must wake the loop
+     * @throws RejectedExecutionException if the queue is closed
      */
     public boolean put(T item) {
         Link<T> link = new Link<>(item);
@@ -40,8 +45,9 @@ public final class HandOver<T> {
         return newest.get() == null;
     }
 
-    /** Takes all items; the oldest comes first in the chain, null if there are none. The loop only. */
-    @SuppressWarnings("unchecked") // only put adds links
+    /** Removes all items, and returns them as a linked list, oldest first, or null if there are none. Loop only. */
+    // Only put() adds links, and they all hold a T.
+    @SuppressWarnings("unchecked")
     public @Nullable Link<T> takeAll() {
         if (isEmpty()) {
             return null;
@@ -57,17 +63,17 @@ public final class HandOver<T> {
         return oldestFirst;
     }
 
-    /** Takes no more items, unless some are waiting: false then. The loop only, for the last time. */
+    /** Closes the queue if it is empty, and returns whether it did. Must be called on the loop. */
     boolean closeIfEmpty() {
         return newest.compareAndSet(null, CLOSED);
     }
 
-    /** Drops what is waiting and takes no more. The loop only, for the last time. */
+    /** Discards all items and closes the queue. Must be called on the loop. */
     void close() {
         newest.set(CLOSED);
     }
 
-    /** One item in a chain. */
+    /** A node of the linked list of items. */
     public static final class Link<T> {
         private final T item;
         private @Nullable Link<?> next;
@@ -80,7 +86,8 @@ public final class HandOver<T> {
             return item;
         }
 
-        @SuppressWarnings("unchecked") // a chain is of one hand-over
+        // All links of a list come from the same queue.
+        @SuppressWarnings("unchecked")
         public @Nullable Link<T> next() {
             return (Link<T>) next;
         }

@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of a shared {@link Loop} for one stream or ledger. Tasks run on the shared loop, but a {@link
- * RuntimeException} that leaves a task goes to the handler of this view and does not end the loop.
+ * A view of a shared {@link Loop} for one stream or ledger. Tasks run on the shared loop, but a
+ * {@link RuntimeException} thrown by a task goes to the handler of this view and does not stop the loop.
  *
  * <p>This also covers callbacks registered with {@link Futures#whenDone} and {@link Promise#onComplete}, because they
- * rethrow in a task. An {@link Error} still ends the shared loop, as does an exception of the handler itself.
+ * rethrow in a task. An {@link Error} still stops the shared loop, as does an exception from the handler itself.
  *
  * <p>Thread safety: as for {@link Loop}. The handler runs on the loop.
  */

@@ -11,57 +11,66 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread at a time with a queue of tasks and timers; the owner of all state that is pinned to it.
+ * An event loop: a single thread with a task queue and timers. Each stateful object in Daybook belongs to one loop, and
+ * is accessed only by that loop's tasks.
  *
- * <p><b>Threads.</b> {@link #execute}, {@link #schedule}, {@link #inLoop}, {@link #promise} are safe from any thread.
- * Tasks of one submitting thread run in the order they were submitted. An exception that leaves a task is a bug: the loop
- * hands it to its owner's failure handler, and ends. Its promises fail then, so that nobody waits for ever.
+ * <p>Thread safety: {@link #execute}, {@link #schedule}, {@link #inLoop} and {@link #promise} may be called from any
+ * thread. Tasks submitted by one thread run in submission order.
+ *
+ * <p>An exception thrown by a task is a bug. The loop passes it to its failure handler and stops. All of its incomplete
+ * promises then fail, so that no caller waits forever.
  *
  * @hidden
  */
 @Internal
 public interface Loop extends Executor {
 
-    /** A short name for logs, such as {@code db-loop-3}. */
+    /** Returns a short name for logs, such as {@code db-loop-3}. */
     String name();
 
-    /** True when the calling thread is this loop. */
+    /** Returns whether the calling thread is this loop's thread. */
     boolean inLoop();
 
-    /** Runs {@code task} later on this loop, never inside this call. Throws RejectedExecutionException once closed. */
+    /**
+     * Runs {@code task} later on this loop, never inside this call.
+     *
+     * @throws java.util.concurrent.RejectedExecutionException if the loop is closed
+     */
     @Override
     void execute(Runnable task);
 
-    /** Runs {@code task} on this loop after at least {@code delayNanos} (0 or more), unless cancelled before. */
+    /**
+     * Runs {@code task} on this loop after at least {@code delayNanos} (not negative), unless the timer is cancelled.
+     */
     Timer schedule(long delayNanos, Runnable task);
 
     /**
-     * Runs {@code task} once, at the end of the current pass over the queued events; only from this loop. This is where
-     * output is flushed: once per pass, however many events wrote something.
+     * Runs {@code task} once at the end of the current <em>pass</em>, which is one iteration over the ready events and
+     * tasks. This is used to flush output once per pass instead of once per write. Must be called on this loop.
      */
     void afterPass(Runnable task);
 
-    /** True for a loop made for blocking disk work, where a disk operation may run inside the call that asks for it. */
+    /** Returns whether tasks on this loop may block, so that disk operations can run synchronously. */
     boolean mayBlock();
 
-    /** The clock of this loop's node. */
+    /** Returns the clock of this loop, which is simulated in the simulator. */
     Clock clock();
 
-    /** A future that completes on this loop only, and fails when the loop ends. */
+    /** Creates a promise that completes on this loop, and fails if the loop stops first. */
     default <T> Promise<T> promise() {
         Promise<T> promise = new Promise<>(this);
         keep(promise);
         return promise;
     }
 
-    /** A promise that is complete already; only from this loop. */
+    /** Returns a promise that is already completed with {@code value}. Must be called on this loop. */
     default <T extends @Nullable Object> Promise<T> completed(@Nullable T value) {
         Promise<T> promise = new Promise<>(this);
         promise.complete(value);
         return promise;
     }
 
-    /** Returns a promise that fails with the {@linkplain Futures#cause unwrapped} {@code failure}; any thread. */
+    /** Returns a promise that fails with the {@linkplain Futures#cause unwrapped} {@code failure}. Thread-safe. */
     default <T extends @Nullable Object> Promise<T> failed(Throwable failure) {
         Objects.requireNonNull(failure, "failure");
         Promise<T> promise = promise();
@@ -71,7 +80,7 @@ public interface Loop extends Executor {
 
     /**
      * Returns a promise that completes on this loop with the outcome of {@code stage}, whichever thread completes that
-     * stage; any thread. The promise fails if the loop ends first. Cancelling it does not cancel {@code stage}.
+     * stage. The promise fails if the loop stops first. Cancelling it does not cancel {@code stage}. Thread-safe.
      */
     default <T extends @Nullable Object> Promise<T> adopt(CompletionStage<? extends T> stage) {
         Objects.requireNonNull(stage, "stage");
@@ -81,20 +90,20 @@ public interface Loop extends Executor {
         return promise;
     }
 
-    /** Fails {@code promise}, which is one of this loop, if it is not complete when the loop ends; any thread. */
+    /** Registers a promise of this loop, so that it fails if the loop stops before it completes. Thread-safe. */
     default void keep(Promise<?> promise) {}
 
-    /** A promise that is kept is being completed; only from this loop. */
+    /** Unregisters a promise that was passed to {@link #keep} and is being completed. Must be called on this loop. */
     default void forget(Promise<?> promise) {}
 
-    /** Keeps the calling thread, which serves no connections, until {@code done} is complete or {@code most} has passed. */
+    /** Blocks until {@code done} completes or {@code timeout} expires. Must not be called on an I/O thread. */
     default void await(CompletableFuture<?> done, Duration most) {
         done.handle((value, failure) -> true)
                 .completeOnTimeout(false, most.toNanos(), TimeUnit.NANOSECONDS)
                 .join();
     }
 
-    /** Runs {@code task} now when already on this loop, else later on it. */
+    /** Runs {@code task} immediately if called on this loop, and otherwise submits it to this loop. */
     default void run(Runnable task) {
         if (inLoop()) {
             task.run();
@@ -104,13 +113,15 @@ public interface Loop extends Executor {
     }
 
     /**
-     * A task waiting for its time.
+     * A handle for a scheduled task.
      *
      * @hidden
      */
     interface Timer {
 
-        /** Forgets the task if it has not started; only effective without a race when called on the loop itself. */
+        /**
+         * Cancels the task if it has not started. From a thread other than the loop, this races with the task's start.
+         */
         void cancel();
     }
 }

@@ -7,8 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A future that a loop completes. To wait for it on a thread that serves connections would stop the very thread that has to complete it, for ever: {@link
- * #join} and {@link #get} throw IllegalStateException there unless the result has come already. So do those of the stages made from it.
+ * A future that is completed by a loop, and that guards against deadlock. Blocking on an I/O thread could stall the
+ * very thread that has to complete the future. {@link #join} and {@link #get} therefore throw
+ * {@link IllegalStateException} on such a thread, unless the future is already complete. The same applies to all
+ * dependent stages.
  *
  * @hidden
  */
@@ -38,7 +40,7 @@ public class LoopFuture<T> extends CompletableFuture<T> {
         return new LoopFuture<>();
     }
 
-    /** Whether the calling thread would wait for itself, or keep others waiting. */
+    /** Returns whether blocking the calling thread could cause a deadlock or stall other connections. */
     boolean neededHere() {
         return Threads.serving();
     }
@@ -46,7 +48,7 @@ public class LoopFuture<T> extends CompletableFuture<T> {
     private void checkMayWait() {
         if (!isDone() && neededHere()) {
             throw new IllegalStateException(
-                    "%s cannot wait here: it is the thread that brings results, so this one would never come; go on with thenCompose() instead of join() or get(), or run this stage on an executor of your own, as with thenApplyAsync(stage, executor)"
+                    "%s cannot wait here: it is an I/O thread that completes futures, so blocking it would deadlock; continue with thenCompose() instead of join() or get(), or run this stage on an executor of your own, as with thenApplyAsync(stage, executor)"
                             .formatted(Thread.currentThread().getName()));
         }
     }

@@ -4,7 +4,7 @@ import io.daybook.base.Internal;
 import java.util.List;
 
 /**
- * A fixed set of loops over which ledgers and streams are spread by the hash of their id.
+ * A fixed set of loops. Ledgers and streams are assigned to the loops by the hash of their id.
  *
  * @hidden
  */
@@ -18,12 +18,13 @@ public record Loops(List<Loop> all) {
         }
     }
 
-    /** The loop that owns {@code id}; the same one every time. */
+    /** Returns the loop that owns {@code id}, which is always the same one. */
     public Loop of(long id) {
         if (all.size() == 1) {
             return all.get(0);
         }
-        long mixed = id * 0x9E3779B97F4A7C15L; // Fibonacci hashing: neighbouring ids spread evenly
+        // Fibonacci hashing, which spreads consecutive ids evenly.
+        long mixed = id * 0x9E3779B97F4A7C15L;
         return all.get((int) Long.remainderUnsigned(mixed >>> 32, all.size()));
     }
 }

@@ -6,18 +6,21 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The promises of one loop that are not complete yet. When the loop ends they fail, since nobody else would ever tell those who wait for them.
+ * Tracks the incomplete promises of one loop, and fails them when the loop stops, so that no caller waits forever.
  *
- * <p><b>Threads.</b> {@link #add} is safe from any thread; the rest belongs to the loop.
+ * <p>The promises form an intrusive doubly linked list, which avoids an allocation for each appended entry. Promises
+ * created by other threads go onto a lock-free stack first, and are moved to the list when the loop next removes a
+ * promise.
  *
- * <p>The links are fields of the promises, because one is made and completed for every entry. What other threads made is taken over when the loop next
- * removes one.
+ * <p>Thread safety: {@link #add} may be called from any thread. The other methods must be called on the loop.
  */
 public final class OpenPromises {
     private final Loop loop;
-    private final Promise<?> ring; // a mark: its newer is the oldest one, its older the newest
+    // The sentinel of the circular list. Its "newer" link is the oldest promise, and its "older" link the newest.
+    private final Promise<?> ring;
+    // The stack of promises added by other threads, newest first. Set to the sentinel once the loop has stopped.
     private final AtomicReference<@Nullable Promise<?>> arrived =
-            new AtomicReference<>(); // newest first; the mark after the end
+            new AtomicReference<>();
     private @Nullable RejectedExecutionException ended;
 
     public OpenPromises(Loop loop) {
@@ -27,7 +30,7 @@ public final class OpenPromises {
         ring.newer = ring;
     }
 
-    /** Keeps {@code promise} until it is removed. After the end it fails at once. */
+    /** Tracks {@code promise} until it is removed. If the loop has stopped, fails it immediately. */
     public void add(Promise<?> promise) {
         if (loop.inLoop()) {
             if (ended == null) {
@@ -38,7 +41,8 @@ public final class OpenPromises {
             return;
         }
         Promise<?> before = arrived.get();
-        promise.newer = ring; // in here, though not in the ring yet
+        // A non-null link marks the promise as tracked, although it is not in the list yet.
+        promise.newer = ring;
         promise.older = before;
         while (before != ring && !arrived.compareAndSet(before, promise)) {
             before = arrived.get();
@@ -51,7 +55,7 @@ public final class OpenPromises {
         }
     }
 
-    /** Forgets a promise that is being completed. */
+    /** Stops tracking a promise that is being completed. */
     public void remove(Promise<?> promise) {
         if (arrived.get() != null && ended == null) {
             takeArrived(null);
@@ -59,7 +63,10 @@ public final class OpenPromises {
         unlink(promise);
     }
 
-    /** Fails all, the oldest first, and from now on every new one. {@code why} is also what a task gets that comes too late. */
+    /**
+     * Fails all tracked promises, oldest first, and all that are added later. {@code reason} is also the exception with
+     * which the stopped loop rejects tasks.
+     */
     public void end(RejectedExecutionException why) {
         if (ended != null) {
             return;

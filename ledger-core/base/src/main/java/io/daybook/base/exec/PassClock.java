@@ -1,6 +1,9 @@
 package io.daybook.base.exec;
 
-/** A loop's clock, read once per pass over its events and not once per event. Belongs to the loop. */
+/**
+ * Caches a loop's clock for the duration of one pass (one iteration over the ready events), to avoid reading it for
+ * every event. Must be used only on that loop.
+ */
 public final class PassClock {
     private final Loop loop;
     private final Runnable passed = this::passed;
@@ -11,7 +14,7 @@ public final class PassClock {
         this.loop = loop;
     }
 
-    /** The time of the first call in this pass. */
+    /** Returns the time of the first call in the current pass. */
     public long nanos() {
         if (!known) {
             nanos = loop.clock().nanos();

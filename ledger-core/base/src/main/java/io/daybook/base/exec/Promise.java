@@ -14,10 +14,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future made by a {@link Loop} and completed only on it, so that plain stages run on the owner's loop. When the loop ends first, it fails.
+ * A future that belongs to a {@link Loop} and is completed on it, so that dependent stages run on that loop. It fails
+ * if the loop stops first.
  *
- * <p>A completion from another thread is posted to the loop. A stage added after completion runs at once on the thread
- * that adds it, as with any {@link CompletableFuture}; inside Daybook that thread is the loop.
+ * <p>A completion from another thread is posted to the loop. As with any {@link CompletableFuture}, a stage that is
+ * added after completion runs immediately on the thread that adds it. Inside Daybook, that thread is the loop.
  *
  * <p>The stage methods return promises of the same loop, except the {@code *Async} variants, which leave the loop. A
  * stage that waits for a second future, as {@link #thenCompose} does, completes on the thread that completes that
@@ -30,25 +31,29 @@ public class Promise<T> extends LoopFuture<T> {
     private final Loop loop;
 
     @Nullable
-    Promise<?> older; // this and newer: links of the OpenPromises it is in
+    // The links of the loop's OpenPromises list.
+    Promise<?> older;
 
     @Nullable
-    Promise<?> newer; // null while it is in none
+    // Null while this promise is not tracked by the loop.
+    Promise<?> newer;
 
-    /** An incomplete promise; {@link Loop#promise} makes one that fails when the loop ends. */
+    /** Creates an untracked promise. Use {@link Loop#promise} for one that fails when the loop stops. */
     public Promise(Loop loop) {
         this.loop = loop;
     }
 
-    /** The loop this promise completes on. */
+    /** Returns the loop on which this promise completes. */
     public Loop loop() {
         return loop;
     }
 
     /**
-     * Completes on the loop: inside the call when on it, else by a posted task. Null is for promises of nothing and of nullable values.
+     * Completes this promise: immediately if called on the loop, and otherwise in a task posted to the loop. The value
+     * may be null for a {@code Void} or nullable type.
      *
-     * @return false if it was already complete; true does not yet mean that a posted completion wins
+     * @return false if the promise was already complete; from another thread, true does not guarantee that this
+     *     completion wins
      */
     @Override
     public boolean complete(@Nullable T value) {
@@ -62,7 +67,7 @@ public class Promise<T> extends LoopFuture<T> {
         return post(() -> complete(value)) || super.complete(value);
     }
 
-    /** Fails on the loop; see {@link #complete}. */
+    /** Fails this promise, with the same threading rules as {@link #complete}. */
     @Override
     public boolean completeExceptionally(Throwable failure) {
         if (loop.inLoop()) {
@@ -80,7 +85,7 @@ public class Promise<T> extends LoopFuture<T> {
         return post(() -> completeExceptionally(failure)) || super.completeExceptionally(failure);
     }
 
-    /** Completes as {@code other} does, wherever that is. */
+    /** Completes this promise with the outcome of {@code other}, whichever thread completes that stage. */
     public final void follow(CompletionStage<? extends T> other) {
         other.whenComplete((value, failure) -> {
             if (failure == null) {
@@ -91,7 +96,7 @@ public class Promise<T> extends LoopFuture<T> {
         });
     }
 
-    /** Ends the wait at once, on any thread; what was asked for goes on. */
+    /** Cancels this promise immediately, from any thread. The underlying operation is not stopped. */
     @Override
     public boolean cancel(boolean mayInterruptIfRunning) {
         boolean cancelled = super.cancel(mayInterruptIfRunning);
@@ -234,8 +239,9 @@ public class Promise<T> extends LoopFuture<T> {
     }
 
     /**
-     * Runs the first step of what a caller asked for, on the loop. An exception that leaves it is the caller's, whose mistake it may be: it fails this promise
-     * and not the loop. Only a broken invariant does both.
+     * Runs the first step of the operation that this promise represents. Must be called on the loop. An exception from
+     * the step may be the caller's mistake, so it fails this promise and not the loop. Only a
+     * {@link BrokenInvariantException} fails both.
      */
     public final void begin(Runnable step) {
         try {
@@ -248,7 +254,10 @@ public class Promise<T> extends LoopFuture<T> {
         }
     }
 
-    /** What it fails with when its loop ends before it is complete; {@code why} is what a task gets that comes too late. */
+    /**
+     * Returns the exception with which this promise fails if its loop stops. {@code reason} is the exception with which
+     * the stopped loop rejects tasks.
+     */
     protected Throwable onLoopEnded(RejectedExecutionException why) {
         return why;
     }
@@ -264,7 +273,9 @@ public class Promise<T> extends LoopFuture<T> {
         }
     }
 
-    /** False if the loop has ended: then whoever completes the promise does it itself. */
+    /**
+     * Submits a task to the loop. Returns false if the loop has stopped, so that the caller must complete the promise.
+     */
     private boolean post(Runnable task) {
         return Futures.tryExecute(loop, task);
     }

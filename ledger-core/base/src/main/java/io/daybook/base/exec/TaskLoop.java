@@ -6,8 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the loops of a running process have in common: tasks that other threads hand over and that are taken all at once, tasks for the end of a pass, and
- * promises that fail when the loop ends. Whoever extends it has the thread, and decides when a pass begins.
+ * The base class of the production loops. It provides the queue of tasks from other threads, the tasks to run at the
+ * end of a pass (one iteration of the loop), and the tracking of incomplete promises. Subclasses provide the thread and
+ * decide when a pass starts.
  */
 public abstract class TaskLoop implements Loop {
     private final String name;
@@ -15,7 +16,8 @@ public abstract class TaskLoop implements Loop {
     protected final HandOver<Runnable> submitted = new HandOver<>(this);
     protected final OpenPromises promises = new OpenPromises(this);
 
-    private List<Runnable> afterPass = new ArrayList<>(); // this and below: the loop only
+    // This list and the spare list are used only on the loop.
+    private List<Runnable> afterPass = new ArrayList<>();
     private List<Runnable> afterPassSpare = new ArrayList<>();
 
     protected TaskLoop(String name, Clock clock) {
@@ -23,17 +25,17 @@ public abstract class TaskLoop implements Loop {
         this.clock = clock;
     }
 
-    /** Runs one task. What leaves it is a bug, and ends the loop. */
+    /** Runs one task. An exception from the task is a bug, and must stop the loop. */
     protected abstract void perform(Runnable task);
 
-    /** Runs what has been handed over; what comes meanwhile is for the next pass. */
+    /** Runs all submitted tasks. Tasks that are submitted meanwhile run in the next pass. */
     protected final void runSubmitted() {
         for (HandOver.Link<Runnable> task = submitted.takeAll(); task != null; task = task.next()) {
             perform(task.item());
         }
     }
 
-    /** Ends a pass. */
+    /** Runs the tasks that were registered with {@link #afterPass}, including any that they register. */
     protected final void runAfterPass() {
         while (!afterPass.isEmpty()) {
             List<Runnable> tasks = afterPass;

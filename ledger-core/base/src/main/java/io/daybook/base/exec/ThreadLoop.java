@@ -7,16 +7,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A loop with a thread of its own, which may block: for journals, flushes and other disk work.
+ * A loop with a dedicated thread that may block, for journals, flushes and other disk work.
  *
- * <p><b>Threads.</b> Tasks are handed over through a lock-free stack that the loop takes whole, once per pass; it parks when
- * there is nothing to do and is woken by the first task that finds the stack empty. There is no polling and no waiting
- * timer.
+ * <p><b>Threads.</b> Tasks are submitted through a lock-free stack, which the loop drains once per pass. When idle, the
+ * thread parks until a task is added to the empty stack or a timer is due. It never polls.
  *
- * <p><b>Failure.</b> An exception that leaves a task ends the loop: what is queued is dropped, the failure handler is told, promises fail, and
- * everything later is refused.
+ * <p><b>Failure.</b> An exception from a task stops the loop. Queued tasks are dropped, the failure handler is called,
+ * incomplete promises fail, and later tasks are rejected.
  *
- * <p>The queue has no bound of its own: whoever submits work on behalf of others bounds that work in bytes.
+ * <p>The queue is unbounded. Code that submits work on behalf of clients must limit that work in bytes.
  */
 public final class ThreadLoop extends TaskLoop implements AutoCloseable {
     private final FailureHandler failures;
@@ -25,7 +24,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
     private volatile boolean parked;
     private volatile boolean closing;
 
-    private final TreeSet<LoopTimer> timers = new TreeSet<>(); // this and below: the loop only
+    // The timers and their counter are used only on the loop.
+    private final TreeSet<LoopTimer> timers = new TreeSet<>();
     private long timersAdded;
 
     private ThreadLoop(String name, Clock clock, FailureHandler failures) {
@@ -34,12 +34,12 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
         this.thread = Threads.thread(name, this::work, failures);
     }
 
-    /** A running loop whose failures are logged. */
+    /** Starts a loop that logs the exception that stops it. */
     public static ThreadLoop start(String name, Clock clock) {
         return start(name, clock, FailureHandler.logging());
     }
 
-    /** A running loop; {@code failures} is told of the exception that ended it, on its thread. */
+    /** Starts a loop. If an exception stops it, {@code failures} is called on the loop's thread. */
     public static ThreadLoop start(String name, Clock clock, FailureHandler failures) {
         ThreadLoop loop = new ThreadLoop(name, clock, failures);
         loop.thread.start();
@@ -88,8 +88,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
     }
 
     /**
-     * Stops: runs what was queued before, forgets timers, and returns when the thread has ended (at once when called on the loop
-     * itself). Closing twice is harmless.
+     * Runs the tasks that are already queued, discards the timers, and stops the loop. Waits for the thread to exit,
+     * unless it is called on the loop itself. Idempotent.
      */
     @Override
     public void close() {
@@ -103,7 +103,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
             try {
                 thread.join();
             } catch (InterruptedException e) {
-                interrupted = true; // finish closing, then tell the caller
+                // Finish closing, and restore the interrupt flag afterwards.
+                interrupted = true;
             }
         }
         if (interrupted) {
@@ -111,7 +112,7 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
         }
     }
 
-    // ---- the loop's own steps
+    // ---- the loop thread
 
     private void work() {
         try {
@@ -119,7 +120,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
                 parkIfIdle();
             }
             promises.end(closed());
-        } catch (Throwable failure) { // the outermost place of this thread: nothing may go on after a bug
+        } catch (Throwable failure) {
+            // This is the thread's top-level handler. After a bug, no further task may run.
             submitted.close();
             timers.clear();
             try {
@@ -130,7 +132,7 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
         }
     }
 
-    /** Runs everything that is due; false when the loop has ended. */
+    /** Runs all due tasks and timers. Returns false if the loop has been closed and has no more tasks. */
     private boolean pass() {
         runSubmitted();
         runTimers();
@@ -154,7 +156,9 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
     }
 
     private void parkIfIdle() {
-        parked = true; // before the last look: a submitter that came too late for it sees the flag
+        // Set the flag before the final check, so that a submitter whose task that check misses sees it and unparks the
+        // thread.
+        parked = true;
         if (submitted.isEmpty() && !closing) {
             if (timers.isEmpty()) {
                 LockSupport.park(this);
@@ -164,7 +168,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
                     LockSupport.parkNanos(this, wait);
                 }
             }
-            Thread.interrupted(); // somebody's mistake: with the mark left standing, no later park would wait
+            // Clear any stray interrupt. Otherwise every later park would return immediately.
+            Thread.interrupted();
         }
         parked = false;
     }
@@ -173,12 +178,14 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
         return new RejectedExecutionException(name() + " is closed");
     }
 
-    /** One waiting task; the soonest comes first, equal times in the order they were asked for. */
+    /** A scheduled task. Timers are ordered by due time, and then by the order in which they were added. */
     private final class LoopTimer implements Timer, Comparable<LoopTimer> {
         private final long atNanos;
         private final Runnable task;
-        private long order; // from 1 once it waits
-        private volatile boolean cancelled; // read by the task that adds it
+        // The sequence number, starting at 1. It is 0 until the timer has been added.
+        private long order;
+        // Checked by the task that adds a timer scheduled from another thread.
+        private volatile boolean cancelled;
 
         LoopTimer(long atNanos, Runnable task) {
             this.atNanos = atNanos;
@@ -187,7 +194,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
 
         @Override
         public int compareTo(LoopTimer other) {
-            long later = atNanos - other.atNanos; // by difference: the clock's zero is arbitrary and may overflow
+            // Compare by difference, because the clock's origin is arbitrary and its value may overflow.
+            long later = atNanos - other.atNanos;
             return later != 0 ? Long.signum(later) : Long.compare(order, other.order);
         }
 
@@ -201,7 +209,7 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
             try {
                 execute(() -> timers.remove(this));
             } catch (RejectedExecutionException alreadyClosed) {
-                // a closed loop has forgotten its timers
+                // A closed loop has already discarded its timers.
             }
         }
     }

@@ -6,15 +6,13 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The only maker of threads. Names look like {@code db-journal-0}; all are daemons, so that the one who started the process decides
- * when it ends.
- *
- * <p>Safe from any thread.
+ * Creates all of Daybook's threads, with names such as {@code db-journal-0}. They are daemon threads, so that the
+ * application decides when the process exits. Thread-safe.
  */
 public final class Threads {
     private Threads() {}
 
-    /** A thread, not yet started, whose uncaught exception goes to {@code failures}. */
+    /** Creates a thread without starting it. Its uncaught exception is passed to {@code failures}. */
     public static Thread thread(String name, Runnable work, FailureHandler failures) {
         return prepared(new Thread(work, name), failures);
     }
@@ -25,8 +23,8 @@ public final class Threads {
     }
 
     /**
-     * Runs application code that may block. On a thread that {@linkplain #serving serves connections} it is handed to a
-     * pool that has one daemon thread per running task; on any other thread it runs inside this call.
+     * Runs application code that may block. On an {@linkplain #serving I/O thread} it is submitted to a pool that has
+     * one daemon thread per running task. On any other thread it runs inside this call.
      */
     public static void runBlocking(Runnable work) {
         if (serving()) {
@@ -42,23 +40,26 @@ public final class Threads {
         return thread;
     }
 
-    /** Makes {@code prefix-0}, {@code prefix-1}, …: for loops that serve connections, which must never wait. */
+    /**
+     * Returns a factory for I/O threads, which must never block. They are named {@code prefix-0}, {@code prefix-1},
+     * etc.
+     */
     public static ThreadFactory factory(String prefix, FailureHandler failures) {
         AtomicInteger next = new AtomicInteger();
         return work -> prepared(new ServingThread(work, prefix + "-" + next.getAndIncrement()), failures);
     }
 
-    /** Whether the calling thread serves connections: to wait on it would keep all of them waiting. */
+    /** Returns whether the calling thread is an I/O thread. Blocking it would stall all connections that it serves. */
     public static boolean serving() {
         return Thread.currentThread() instanceof ServingThread;
     }
 
-    /** Forgets that the calling thread was interrupted: loops are not ended that way. */
+    /** Clears the calling thread's interrupt flag. Loops are not stopped by interrupts. */
     public static void clearInterrupt() {
         Thread.interrupted();
     }
 
-    /** Runs {@code work} on a thread of its own when the process is told to end; the process waits for it. */
+    /** Registers {@code work} as a JVM shutdown hook. */
     public static void onExit(Runnable work) {
         Runtime.getRuntime().addShutdownHook(new Thread(work, "db-exit"));
     }

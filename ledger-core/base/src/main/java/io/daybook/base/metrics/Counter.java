@@ -2,9 +2,10 @@ package io.daybook.base.metrics;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Something that only grows. Written by one loop, read by anyone a moment later. */
+/** A metric that only increases. One loop updates it. Any thread may read it, and may see a slightly stale value. */
 public final class Counter {
-    private final AtomicLong value = new AtomicLong(); // used with plain reads and opaque writes: there is one writer
+    // There is a single writer, so plain reads and opaque writes suffice.
+    private final AtomicLong value = new AtomicLong();
 
     Counter() {}
 
@@ -13,12 +14,12 @@ public final class Counter {
         value.setOpaque(value.getPlain() + 1);
     }
 
-    /** Adds {@code n}, 0 or more. */
+    /** Adds {@code n}, which must not be negative. */
     public void add(long n) {
         value.setOpaque(value.getPlain() + n);
     }
 
-    /** The sum so far. */
+    /** Returns the current total. */
     public long value() {
         return value.getOpaque();
     }

@@ -1,8 +1,8 @@
 package io.daybook.base.metrics;
 
-/** What one or more {@link Timer}s had recorded at one moment; nanoseconds. */
+/** An immutable histogram of durations in nanoseconds, taken as a snapshot of one or more {@link Timer}s. */
 public final class Distribution {
-    /** Of no durations. */
+    /** The distribution with no recorded durations. */
     public static final Distribution EMPTY = new Distribution(new long[0], 0, 0, 0);
 
     private final long[] counts;
@@ -17,22 +17,26 @@ public final class Distribution {
         this.maxNanos = maxNanos;
     }
 
-    /** How many durations. */
+    /** Returns the number of recorded durations. */
     public long count() {
         return count;
     }
 
-    /** All durations together. */
+    /** Returns the sum of all recorded durations. */
     public long sumNanos() {
         return sumNanos;
     }
 
-    /** The longest duration, 0 if there is none. */
+    /** Returns the longest recorded duration, or 0 if there is none. */
     public long maxNanos() {
         return maxNanos;
     }
 
-    /** The duration that the share {@code q} (0 to 1) does not exceed, at most an eighth too high; 0 if there is none. */
+    /**
+     * Returns an estimate of a quantile, which is at most 12.5% too high, or 0 if the distribution is empty.
+     *
+     * @param q the quantile, from 0 to 1
+     */
     public long quantileNanos(double q) {
         long rank = Math.max(1, (long) Math.ceil(q * count));
         long seen = 0;
@@ -45,7 +49,7 @@ public final class Distribution {
         return 0;
     }
 
-    /** These durations and those of {@code other}. */
+    /** Returns the combination of this distribution and {@code other}. */
     public Distribution plus(Distribution other) {
         long[] all = counts(Math.max(counts.length, other.counts.length));
         for (int i = 0; i < other.counts.length; i++) {
@@ -55,7 +59,10 @@ public final class Distribution {
                 all, count + other.count, sumNanos + other.sumNanos, Math.max(maxNanos, other.maxNanos));
     }
 
-    /** What was recorded after {@code earlier}, a reading of the same timers; its maximum is at most an eighth too high. */
+    /**
+     * Returns the durations that were recorded after an earlier snapshot of the same timers. The maximum of the result
+     * is an estimate that is at most 12.5% too high.
+     */
     public Distribution since(Distribution earlier) {
         long[] left = counts.clone();
         int highest = -1;
@@ -70,7 +77,7 @@ public final class Distribution {
                 highest < 0 ? 0 : Math.min(maxNanos, Timer.upperBound(highest)));
     }
 
-    /** A copy of the buckets, with room for {@code n}. */
+    /** Returns a copy of the bucket counts, padded to length {@code n}. */
     long[] counts(int n) {
         long[] copy = new long[n];
         System.arraycopy(counts, 0, copy, 0, counts.length);

@@ -2,23 +2,27 @@ package io.daybook.base.metrics;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A level that goes up and down, such as the bytes in a queue. Written by one loop, read by anyone a moment later. */
+/**
+ * A metric that can go up and down, such as the bytes in a queue. One loop updates it. Any thread may read it, and may
+ * see a slightly stale value.
+ */
 public final class Gauge {
-    private final AtomicLong value = new AtomicLong(); // used with plain reads and opaque writes: there is one writer
+    // There is a single writer, so plain reads and opaque writes suffice.
+    private final AtomicLong value = new AtomicLong();
 
     Gauge() {}
 
-    /** The level is {@code level} now. */
+    /** Sets the value. */
     public void set(long level) {
         value.setOpaque(level);
     }
 
-    /** The level changed by {@code difference}. */
+    /** Changes the value by {@code difference}. */
     public void add(long difference) {
         value.setOpaque(value.getPlain() + difference);
     }
 
-    /** The level. */
+    /** Returns the current value. */
     public long value() {
         return value.getOpaque();
     }

@@ -7,9 +7,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What meters did lately, where the meters themselves only know all that ever happened: rates, and how long things took.
+ * Computes rates and latency distributions over roughly the last minute, from metrics that are cumulative.
  *
- * <p>It notes what they say every ten seconds, as long as somebody asks or calls {@link #note} so often; after a silence the first answers are about all of that. Safe from any thread.
+ * <p>It takes a snapshot of the metrics at most every ten seconds, whenever it is queried or {@link #note} is called.
+ * After a longer period without calls, the first results cover that whole period. Thread-safe.
  */
 public final class LastMinute {
     private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -17,8 +18,9 @@ public final class LastMinute {
 
     private final Metrics metrics;
     private final Clock clock;
+    // The snapshots, oldest first. One that is older than a minute is kept as the baseline. Guarded by this.
     private final ArrayDeque<Note> notes =
-            new ArrayDeque<>(); // guarded by this; oldest first, one is older than the span
+            new ArrayDeque<>();
 
     private record Note(long nanos, Map<Metrics.Series, Metrics.Reading> readings) {}
 
@@ -28,12 +30,12 @@ public final class LastMinute {
         note();
     }
 
-    /** The meters. */
+    /** Returns the underlying metrics. */
     public Metrics metrics() {
         return metrics;
     }
 
-    /** Notes what the meters say, unless it did so just now. */
+    /** Takes a snapshot, unless the previous one is less than ten seconds old. */
     public synchronized void note() {
         long now = clock.nanos();
         if (!notes.isEmpty() && now - notes.getLast().nanos() < STEP_NANOS) {
@@ -57,7 +59,7 @@ public final class LastMinute {
         return each.next();
     }
 
-    /** How much a counter grew per second, or how often a timer was used. */
+    /** Returns the recent increase per second of a counter, or of a timer's count. */
     public double perSecond(Metrics.Series series) {
         Note before = before();
         double seconds = (clock.nanos() - before.nanos()) / 1e9;
@@ -68,7 +70,7 @@ public final class LastMinute {
         return seconds <= 0 ? 0 : grown / seconds;
     }
 
-    /** What a timer recorded. */
+    /** Returns the durations that a timer has recorded recently. */
     public Distribution durations(Metrics.Series series) {
         return series.distribution().since(durationsIn(before(), series));
     }
@@ -78,8 +80,8 @@ public final class LastMinute {
         return notes.getFirst();
     }
 
-    private static Distribution durationsIn(Note note, Metrics.Series series) {
-        return note.readings().get(series) instanceof Metrics.Reading.Durations durations
+    private static Distribution durationsIn(Note snapshot, Metrics.Series series) {
+        return snapshot.readings().get(series) instanceof Metrics.Reading.Durations durations
                 ? durations.distribution()
                 : Distribution.EMPTY;
     }

@@ -8,9 +8,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * One set of meters for each loop, made when it is first asked for, since a meter has one writer. Safe from any thread.
+ * Holds a separate set of metrics for each loop, because a metric allows only one writer. Each set is created on first
+ * use. Thread-safe.
  *
- * @param <M> holds the meters as fields
+ * @param <M> a class with the metrics as fields
  */
 public final class MetersByLoop<M> {
     private final Map<Executor, M> made = new ConcurrentHashMap<>();

@@ -10,40 +10,44 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * All meters of one component or process. Safe from any thread; meters are made at start, not per operation.
+ * The registry of all metrics of a component or process. It is thread-safe. Metrics should be created at startup, not
+ * per operation.
  *
- * <p>Names are like {@code daybook.journal.sync.seconds}, tags come in pairs and have few values: never a ledger id. All meters of one name have the same tag names.
+ * <p>Names have the form {@code daybook.journal.sync.seconds}. Tags are given as pairs of name and value, and must have
+ * few distinct values, so a ledger id is never a tag. All metrics with the same name have the same tag names. Metrics
+ * with the same name and tag values form one {@link Series}, and are summed when read.
  */
 public final class Metrics {
+    // The series and the listeners are guarded by this. Updating a metric does not take the lock.
     private final Map<String, Series> all =
-            new TreeMap<>(); // guarded by this, as are the followers: nobody counts under the lock
+            new TreeMap<>();
     private final List<Consumer<Series>> followers = new ArrayList<>();
 
-    /** A new counter; those of one name and tags are added up when read. */
+    /** Creates and registers a counter. */
     public Counter counter(String name, String... tags) {
         Counter counter = new Counter();
         add(Kind.COUNTER, counter, name, tags);
         return counter;
     }
 
-    /** A new gauge; those of one name and tags are added up when read. */
+    /** Creates and registers a gauge. */
     public Gauge gauge(String name, String... tags) {
         Gauge gauge = new Gauge();
         add(Kind.GAUGE, gauge, name, tags);
         return gauge;
     }
 
-    /** A counter that is kept elsewhere; {@code sum} is asked for it on any thread, and only when the meter is read. */
+    /** Registers a counter whose value comes from {@code sum}, which is called on the reading thread at each read. */
     public void counter(String name, LongSupplier sum, String... tags) {
         add(Kind.COUNTER, sum, name, tags);
     }
 
-    /** A gauge whose level is known elsewhere; {@code level} is asked for it on any thread, and only when the meter is read. */
+    /** Registers a gauge whose value comes from {@code level}, which is called on the reading thread at each read. */
     public void gauge(String name, LongSupplier level, String... tags) {
         add(Kind.GAUGE, level, name, tags);
     }
 
-    /** A new timer; those of one name and tags are added up when read. */
+    /** Creates and registers a timer. */
     public Timer timer(String name, String... tags) {
         Timer timer = new Timer();
         add(Kind.TIMER, timer, name, tags);
@@ -52,7 +56,7 @@ public final class Metrics {
 
     private void add(Kind kind, Object field, String name, String... tags) {
         Check.argument(
-                tags.length % 2 == 0, "the tags of %s are pairs of name and value, not %d words", name, tags.length);
+                tags.length % 2 == 0, "the tags of %s must be pairs of name and value, but there are %d strings", name, tags.length);
         List<String> words = List.of(tags);
         Series made;
         List<Consumer<Series>> told;
@@ -71,17 +75,19 @@ public final class Metrics {
         told.forEach(follower -> follower.accept(made));
     }
 
-    /** What all meters say now, sorted by name and tags. */
+    /** Returns the current values of all series, sorted by name and tags. */
     public List<Reading> read() {
         return series().stream().map(Series::read).toList();
     }
 
-    /** All names and tags there are now, sorted. */
+    /** Returns all series, sorted by name and tags. */
     public synchronized List<Series> series() {
         return List.copyOf(all.values());
     }
 
-    /** Calls {@code follower} for every series there is, and then for each new one, on the thread that makes its first meter. */
+    /**
+     * Calls {@code listener} for every existing series, and later for each new one, on the thread that registers it.
+     */
     public void onSeries(Consumer<Series> follower) {
         List<Series> known;
         synchronized (this) {
@@ -91,22 +97,23 @@ public final class Metrics {
         known.forEach(follower);
     }
 
-    /** What a meter does. */
+    /** The type of a metric. */
     public enum Kind {
-        /** Only grows. */
+        /** A value that only increases. */
         COUNTER,
-        /** Goes up and down. */
+        /** A value that can go up and down. */
         GAUGE,
-        /** Counts durations. */
+        /** A histogram of durations. */
         TIMER
     }
 
-    /** The meters of one name and tags, which are read as one. Safe from any thread. */
+    /** All metrics with the same name and tags, which are read as one sum. Thread-safe. */
     public static final class Series {
         private final Kind kind;
         private final String name;
         private final List<String> tags;
-        private final List<Object> fields = new CopyOnWriteArrayList<>(); // all of the kind
+        // The metrics of this series, which all have the same kind.
+        private final List<Object> fields = new CopyOnWriteArrayList<>();
 
         private Series(Kind kind, String name, List<String> tags, Object first) {
             this.kind = kind;
@@ -115,22 +122,22 @@ public final class Metrics {
             fields.add(first);
         }
 
-        /** What they do. */
+        /** Returns the type of the metrics. */
         public Kind kind() {
             return kind;
         }
 
-        /** Their name. */
+        /** Returns the name of the metrics. */
         public String name() {
             return name;
         }
 
-        /** Tag names and values in turn. */
+        /** Returns the tags, as alternating names and values. */
         public List<String> tags() {
             return tags;
         }
 
-        /** The sum of counters or gauges; how many durations timers have. */
+        /** Returns the sum of the counters or gauges, or for timers the number of recorded durations. */
         public long value() {
             long sum = 0;
             for (Object field : fields) {
@@ -151,7 +158,7 @@ public final class Metrics {
                     : ((Timer) field).read().count();
         }
 
-        /** What timers have recorded; nothing for others. */
+        /** Returns the combined durations of the timers. The result is empty for counters and gauges. */
         public Distribution distribution() {
             Distribution sum = Distribution.EMPTY;
             for (Object field : fields) {
@@ -162,7 +169,7 @@ public final class Metrics {
             return sum;
         }
 
-        /** What they say now. */
+        /** Returns the current value. */
         public Reading read() {
             return switch (kind) {
                 case COUNTER -> new Reading.Count(name, tags, value());
@@ -172,22 +179,22 @@ public final class Metrics {
         }
     }
 
-    /** What one name says. */
+    /** The value of a series at one point in time. */
     public sealed interface Reading {
 
-        /** Name of the meter. */
+        /** Returns the name of the series. */
         String name();
 
-        /** Tag names and values in turn. */
+        /** Returns the tags, as alternating names and values. */
         List<String> tags();
 
-        /** A counter's sum. */
+        /** The value of a counter. */
         record Count(String name, List<String> tags, long value) implements Reading {}
 
-        /** A gauge's level. */
+        /** The value of a gauge. */
         record Level(String name, List<String> tags, long value) implements Reading {}
 
-        /** A timer's durations. */
+        /** The durations recorded by a timer. */
         record Durations(String name, List<String> tags, Distribution distribution) implements Reading {}
     }
 }

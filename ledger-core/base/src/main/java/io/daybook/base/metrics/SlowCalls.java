@@ -6,7 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells people of calls that take over a second: once when they begin to, and once when a minute has passed without one. Its gauge is 1 meanwhile. Belongs to one loop.
+ * Logs a warning when operations start to take a second or more, and another message once a minute has passed without a
+ * slow one. A gauge is 1 in between. Must be used on one loop.
  */
 public final class SlowCalls {
     private static final Logger LOG = LoggerFactory.getLogger(SlowCalls.class);
@@ -16,11 +17,14 @@ public final class SlowCalls {
     private final Gauge slow;
     private final String calls;
     private boolean on;
-    private long lastNanos; // when the last slow call ended
+    // When the last slow operation ended.
+    private long lastNanos;
 
     /**
-     * @param slow 1 while calls are slow
-     * @param calls what they are, such as {@code syncs of journal /data/journal}
+     * Creates a monitor.
+     *
+     * @param slow the gauge that is set to 1 while operations are slow
+     * @param calls names the operations in log messages, such as {@code syncs of journal /data/journal}
      */
     public SlowCalls(Gauge slow, String calls) {
         this.slow = slow;
@@ -28,9 +32,9 @@ public final class SlowCalls {
     }
 
     /**
-     * One call took {@code nanos} and ended at {@code nowNanos}.
+     * Records an operation that took {@code nanos} and ended at {@code nowNanos}.
      *
-     * @param what the call with its size and file, such as {@code one of 512 KiB}; asked for only when it is told
+     * @param description describes the operation, such as its size and file; called only if a warning is logged
      */
     public void took(long nanos, long nowNanos, Supplier<String> what) {
         if (nanos >= SLOW_NANOS) {

@@ -3,22 +3,24 @@ package io.daybook.base.metrics;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * How often something happened and how long it took, in nanoseconds. Written by one loop, read by anyone a moment later.
+ * A metric that records durations in nanoseconds. One loop updates it. Any thread may read it, and may see slightly
+ * stale values.
  *
- * <p>Durations fall into buckets that are an eighth of a power of two wide, so a quantile is at most an eighth too high.
+ * <p>Each power of two is divided into eight buckets, so an estimated quantile is at most 12.5% too high.
  */
 public final class Timer {
     private static final int SUB_BITS = 3;
     private static final int SUB = 1 << SUB_BITS;
     private static final int BUCKETS = (64 - SUB_BITS) * SUB;
-    private static final int SUM = BUCKETS; // behind the buckets
+    // The sum and the maximum are stored after the buckets.
+    private static final int SUM = BUCKETS;
     private static final int MAX = BUCKETS + 1;
 
     private final AtomicLongArray cells = new AtomicLongArray(BUCKETS + 2);
 
     Timer() {}
 
-    /** It happened once more and took {@code nanos}; a negative time counts as 0. */
+    /** Records one duration. A negative value is recorded as 0. */
     public void record(long nanos) {
         long time = Math.max(0, nanos);
         int bucket = bucket(time);
@@ -29,7 +31,7 @@ public final class Timer {
         }
     }
 
-    /** A reading of this timer alone. */
+    /** Returns a snapshot of this timer. */
     public Distribution read() {
         return addTo(Distribution.EMPTY);
     }
@@ -57,7 +59,7 @@ public final class Timer {
         return (exponent - SUB_BITS + 1) * SUB + sub;
     }
 
-    /** The largest duration that falls into {@code bucket}. */
+    /** Returns the longest duration that falls into {@code bucket}. */
     static long upperBound(int bucket) {
         if (bucket < SUB) {
             return bucket;

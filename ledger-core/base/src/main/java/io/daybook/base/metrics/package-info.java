@@ -1,10 +1,11 @@
 /**
- * What a process counts and measures: {@link io.daybook.base.metrics.Counter}, {@link io.daybook.base.metrics.Gauge} and {@link
- * io.daybook.base.metrics.Timer} are plain fields of the loop that writes them, and {@link io.daybook.base.metrics.Metrics} knows them all by
- * name.
+ * Metrics. A {@link io.daybook.base.metrics.Counter}, {@link io.daybook.base.metrics.Gauge} or
+ * {@link io.daybook.base.metrics.Timer} is held in a field by the code that updates it, and is registered by name in
+ * {@link io.daybook.base.metrics.Metrics}.
  *
- * <p>One writer per meter, any number of readers, no locks and no atomic instructions on the way. Where several loops count the same thing, each has
- * a meter of its own under the same name and the reading adds them up. Nothing here knows an exporter.
+ * <p>Each metric has a single writer and any number of readers, so updates need no locks or atomic read-modify-write
+ * instructions. If several loops count the same thing, each has its own metric with the same name, and reads sum them.
+ * This package does not depend on any exporter.
  */
 @NullMarked
 package io.daybook.base.metrics;

@@ -6,57 +6,66 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection. All methods are for its loop only, but {@link #close()}, {@link #loop()} and {@link #peer()}.
+ * A connection that carries frames. Its methods must be called on its loop, except {@link #close()}, {@link #loop()}
+ * and {@link #peer()}.
  *
  * @hidden
  */
 @Internal
 public interface Conn {
 
-    /** The loop that owns this connection. */
+    /** Returns the loop that owns this connection. */
     Loop loop();
 
-    /** The other side's address. */
+    /** Returns the remote address. */
     HostPort peer();
 
     /**
-     * Sends one frame of these bytes; the length is put before it. Takes {@code frame} over. Output is flushed at the end of
-     * the loop's pass. After the connection has closed the buffer is released and nothing happens.
+     * Sends one frame with a length prefix, and takes ownership of {@code frame}. Output is flushed at the end of the
+     * loop's current pass. If the connection is closed, the buffer is just released.
      */
     void send(ByteBuf frame);
 
     /**
-     * Sends one frame of two parts, {@code head} then {@code body}; takes both over. Spares the caller from joining a header of its own
-     * with bytes it shares with other connections.
+     * Sends {@code head} followed by {@code body} as one frame, and takes ownership of both. This lets the caller share
+     * a body between connections without copying it.
      */
     void send(ByteBuf head, ByteBuf body);
 
-    /** False while more is queued for the peer than it takes off; see {@link ConnHandler#onWritable}. */
+    /** Returns false while the outbound buffer is full; see {@link ConnHandler#onWritable}. */
     boolean writable();
 
-    /** Bytes handed to {@link #send} that the operating system has not taken yet. */
+    /** Returns the number of bytes that were passed to {@link #send} but not yet written to the socket. */
     long queuedBytes();
 
-    /** Stops or resumes reading from the peer: back-pressure towards it. Frames already read may still be delivered. */
+    /** Resumes or pauses reading, to apply back-pressure. Frames that were already read may still be delivered. */
     void reading(boolean on);
 
-    /** Who the peer has proved to be by its certificate, such as {@code client/app}; null if it has shown none. */
+    /** Returns the identity from the peer's certificate, such as {@code client/app}, or null if it presented none. */
     default @Nullable String identity() {
         return null;
     }
 
     /**
-     * Sends {@code last} as the last frame in clear and takes it over; from the peer's next byte on TLS is expected, and {@link ConnHandler#onSecured} follows. False,
-     * with {@code last} released and nothing sent, if this connection cannot change to TLS, or has done so already.
+     * Sends {@code last} as the last plaintext frame, and upgrades the connection to TLS (STARTTLS). The peer's next
+     * bytes must start the handshake, after which {@link ConnHandler#onSecured} is called. Takes ownership of
+     * {@code last}.
+     *
+     * @return false, without sending anything, if the connection does not support TLS or already uses it
      */
     default boolean secureAfter(ByteBuf last) {
         last.release();
         return false;
     }
 
-    /** From the next frame on, takes none of more than {@code bytes}, its length included; the transport's own limit holds in any case. */
+    /**
+     * Limits the size of later inbound frames, including the length prefix. The transport's own limit still applies.
+     */
     default void frameBytesMax(int bytes) {}
 
-    /** Closes; {@link ConnHandler#onClosed} follows on the loop. Safe from any thread; closing twice is harmless. */
+    /**
+     * Closes the connection, after which {@link ConnHandler#onClosed} is called on the loop. Thread-safe and
+     * idempotent.
+     */
     void close();
 }

@@ -5,22 +5,24 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happens on a connection, told on its loop. An exception that leaves a method closes the connection.
+ * Receives the events of a connection, on its loop. If a method throws, the connection is closed.
  *
  * @hidden
  */
 @Internal
 public interface ConnHandler {
 
-    /** One whole frame without its length; the handler takes {@code frame} over. */
+    /** Called for each complete frame, without its length prefix. The handler takes ownership of {@code frame}. */
     void onFrame(Conn conn, ByteBuf frame);
 
-    /** {@link Conn#writable()} changed to {@code writable}. */
+    /** Called when {@link Conn#writable()} changes. */
     void onWritable(Conn conn, boolean writable);
 
-    /** After {@link Conn#secureAfter}: the connection is encrypted now, and {@link Conn#identity()} says who the peer is. */
+    /**
+     * Called when the handshake after {@link Conn#secureAfter} has completed, and {@link Conn#identity()} is available.
+     */
     default void onSecured(Conn conn) {}
 
-    /** The last call: the connection is gone; {@code cause} is null when it was closed in an orderly way by either side. */
+    /** Called last, when the connection has closed. {@code cause} is null if either side closed it gracefully. */
     void onClosed(Conn conn, @Nullable Throwable cause);
 }

@@ -6,64 +6,66 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A file system.
+ * An asynchronous file system interface, with a real and a simulated implementation.
  *
- * <p>Every operation names the loop it is asked from, on which its promise completes. From a loop that may block the
- * operation may be done before the call returns; from any other it runs elsewhere. Callers rely on neither. Failures are
- * {@link java.io.IOException} (among them FileAlreadyExistsException and NoSuchFileException, and {@link DiskFullException} where a file cannot be made or
- * grow and the system says so in a way that is understood; a failed sync is never that).
+ * <p>Each operation takes the caller's loop, on which its promise completes. If that loop may block, the operation may
+ * run synchronously, and otherwise it runs on another thread. Callers must not rely on either.
  *
- * <p>Creating, renaming and deleting are durable only after {@link #syncDirectory} of the directory (R34).
+ * <p>Operations fail with {@link java.io.IOException}, including {@code FileAlreadyExistsException} and
+ * {@code NoSuchFileException}. {@link DiskFullException} means that a file could not be created or extended, and that
+ * the error was recognized as a lack of space. A failed sync is never reported that way.
+ *
+ * <p>Creations, renames and deletions are durable only after {@link #syncDirectory} (R34).
  */
 public interface Disk {
 
-    /** Makes a new file, readable and writable by the owner only; fails if it exists. */
+    /** Creates a file that only its owner can read and write. Fails if the file exists. */
     Promise<DiskFile> create(Path file, Access access, Loop owner);
 
     /** Opens an existing file. */
     Promise<DiskFile> open(Path file, Access access, Loop owner);
 
-    /** Renames within one file system, replacing {@code to} atomically if it exists. */
+    /** Renames a file within one file system, and atomically replaces {@code to} if it exists. */
     Promise<Void> rename(Path from, Path to, Loop caller);
 
-    /** Deletes a file or an empty directory; fails if there is none. */
+    /** Deletes a file or an empty directory. Fails if it does not exist. */
     Promise<Void> delete(Path file, Loop caller);
 
-    /** Makes a directory and its missing parents, accessible to the owner only; it may exist. */
+    /** Creates a directory and any missing parents, accessible only to their owner. Succeeds if it already exists. */
     Promise<Void> createDirectories(Path directory, Loop caller);
 
-    /** Names of the files and directories in {@code directory}, sorted; empty if there is no such directory. */
+    /** Lists the sorted names in {@code directory}. The list is empty if the directory does not exist. */
     Promise<List<String>> list(Path directory, Loop caller);
 
     /** Makes creations, renames and deletions in {@code directory} durable. */
     Promise<Void> syncDirectory(Path directory, Loop caller);
 
-    /** Room on the file system that holds {@code directory}. */
+    /** Returns the size and free space of the file system that contains {@code directory}. */
     Promise<Space> space(Path directory, Loop caller);
 
-    /** What a file is opened for. */
+    /** The mode in which a file is opened. */
     enum Access {
-        /** Reading only. */
+        /** Read-only, through the page cache. */
         READ,
         /**
-         * As READ, but around the page cache where the file system allows it. Any position and length can be read; it is quick where both, and the address of
-         * the buffer, are multiples of {@link DiskFile#alignment()}.
+         * Read-only, with direct I/O if the file system supports it. Any range can be read, but reads are fastest if
+         * position, length and buffer address are multiples of {@link DiskFile#alignment()}.
          */
         READ_DIRECT,
-        /** Reading and writing through the page cache. */
+        /** Read-write, through the page cache. */
         READ_WRITE,
         /**
-         * As READ_WRITE, but around the page cache where the file system allows it: positions, lengths and buffer addresses of writes
-         * are multiples of {@link DiskFile#alignment()}.
+         * Read-write, with direct I/O if the file system supports it. The position, length and buffer address of a
+         * write must be multiples of {@link DiskFile#alignment()}.
          */
         DIRECT
     }
 
     /**
-     * Room on a file system, in bytes.
+     * The space on a file system.
      *
-     * @param total size of the file system
-     * @param usable what this process may still write
+     * @param total the size of the file system in bytes
+     * @param usable the number of free bytes that are available to this process
      */
     record Space(long total, long usable) {}
 }

@@ -5,38 +5,48 @@ import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 
 /**
- * An open file. Belongs to the loop that opened it: only that loop calls it, and promises complete there. Operations of one
- * file take effect in the order they were asked for.
+ * An open file. It must be used only on the loop that opened it, and its promises complete on that loop. Operations
+ * take effect in the order in which they were submitted.
  */
 public interface DiskFile {
 
-    /** The path it was opened under. */
+    /** Returns the path with which the file was opened. */
     Path path();
 
-    /** Positions and lengths of writes are multiples of this; 1 unless the file was opened for direct access. */
+    /** Returns the alignment required for the position and length of writes, which is 1 without direct I/O. */
     int alignment();
 
-    /** Writes all readable bytes of {@code data} at {@code position}; takes {@code data} over. Not durable before {@link #sync}. */
+    /**
+     * Writes the readable bytes of {@code data} at {@code position}, and takes ownership of the buffer. The write is
+     * not durable until {@link #sync} completes.
+     */
     Promise<Void> write(long position, ByteBuf data);
 
     /**
-     * Appends up to {@code length} bytes from {@code position} to {@code into}, which stays the caller's but must not be touched until the
-     * promise completes with the number read: fewer than {@code length} only at the end of the file.
+     * Reads up to {@code length} bytes at {@code position}, and appends them to {@code into}. The caller keeps
+     * ownership of the buffer, but must not access it until the promise completes.
+     *
+     * @return the number of bytes read, which is less than {@code length} only at the end of the file
      */
     Promise<Integer> read(long position, int length, ByteBuf into);
 
-    /** Makes all completed writes, and the size, durable. After a failure nobody knows what is: never ask again (R32). */
+    /**
+     * Makes all completed writes and the file size durable. A failed sync must never be retried, because the state of
+     * the data is then unknown (R32).
+     */
     Promise<Void> sync();
 
-    /** Cuts the file to {@code size}. */
+    /** Truncates the file to {@code size} bytes. */
     Promise<Void> truncate(long size);
 
-    /** Bytes in the file. */
+    /** Returns the size of the file in bytes. */
     Promise<Long> size();
 
-    /** Writes zeros up to {@code size}, so that later writes below it need no new space. */
+    /**
+     * Extends the file with zeros to {@code size} bytes, so that later writes within that size need no new disk space.
+     */
     Promise<Void> preallocate(long size);
 
-    /** Closes without syncing. */
+    /** Closes the file without syncing it. */
     Promise<Void> close();
 }

@@ -2,7 +2,10 @@ package io.daybook.base.seam;
 
 import java.io.IOException;
 
-/** A file could not be made or grow: its disk is full, or a quota is used up. That may change. */
+/**
+ * Thrown when a file cannot be created or extended because the disk is full or a quota is exceeded. The condition may
+ * be temporary.
+ */
 public final class DiskFullException extends IOException {
     private static final long serialVersionUID = 1;
 

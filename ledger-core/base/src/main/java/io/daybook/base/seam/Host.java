@@ -3,21 +3,26 @@ package io.daybook.base.seam;
 import io.daybook.base.Internal;
 
 /**
- * The process a component runs in.
+ * The operating system process in which a component runs.
  *
  * @hidden
  */
 @Internal
 public interface Host {
 
-    /** A number that differs at each start of the process (R107). */
+    /** Returns an id that is different for each start of the process (R107). */
     long bootId();
 
-    /** How many files the component may have open, connections included; the same number each time. */
+    /**
+     * Returns the number of file descriptors, including sockets, that the component may use. The value never changes.
+     */
     default long filesMax() {
         return Long.MAX_VALUE;
     }
 
-    /** Ends the process with {@code status} because going on would be unsafe; {@code reason} is logged first. May return. */
+    /**
+     * Logs {@code reason} and terminates the process, because continuing would be unsafe. This method may return, for
+     * example if the component is embedded or simulated.
+     */
     void exit(int status, String reason);
 }

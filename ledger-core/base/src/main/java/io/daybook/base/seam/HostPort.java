@@ -3,10 +3,10 @@ package io.daybook.base.seam;
 import java.util.regex.Pattern;
 
 /**
- * Where a listener is reached.
+ * A network address that consists of a host and a port.
  *
- * @param host name or address, IPv6 without brackets
- * @param port 0 to 65535; 0 asks a listener for any free port
+ * @param host a host name or IP address; an IPv6 address has no brackets
+ * @param port the port, from 0 to 65535; when listening, 0 selects any free port
  */
 public record HostPort(String host, int port) {
     private static final Pattern LOOPBACK = Pattern.compile("127\\.[0-9]{1,3}\\.[0-9]{1,3}\\.[0-9]{1,3}");
@@ -23,7 +23,12 @@ public record HostPort(String host, int port) {
         }
     }
 
-    /** Reads {@code host:port}; the port is what follows the last colon. */
+    /**
+     * Parses {@code host:port}. An IPv6 address may be enclosed in brackets.
+     *
+     * @param text the address, in which the port follows the last colon
+     * @throws IllegalArgumentException if the text is not of that form
+     */
     public static HostPort parse(String text) {
         int colon = text.lastIndexOf(':');
         try {
@@ -35,17 +40,17 @@ public record HostPort(String host, int port) {
                 return new HostPort(host, Integer.parseInt(text.substring(colon + 1)));
             }
         } catch (NumberFormatException notAPort) {
-            // reported below
+            // The exception is thrown below.
         }
         throw new IllegalArgumentException("'" + text + "' is not of the form host:port");
     }
 
-    /** Whether {@code text} is a host and a port as URLs have them, such as {@code 10.0.0.7:3180}, and nothing else. */
+    /** Returns whether {@code text} is exactly a host and port in URL syntax, such as {@code 10.0.0.7:3180}. */
     public static boolean isInUrl(String text) {
         return IN_URL.matcher(text).matches();
     }
 
-    /** Whether only this machine reaches a listener at {@link #host}, going by its name alone. */
+    /** Returns whether the host is {@code localhost} or a loopback address. Names are not resolved. */
     public boolean isLoopback() {
         return host.equals("localhost")
                 || host.equals("::1")

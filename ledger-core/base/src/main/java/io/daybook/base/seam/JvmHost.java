@@ -6,7 +6,7 @@ import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This Java process. */
+/** The {@link Host} implementation for the running JVM. */
 public final class JvmHost implements Host {
     private static final Logger LOG = LoggerFactory.getLogger(JvmHost.class);
 
@@ -20,17 +20,17 @@ public final class JvmHost implements Host {
         this.end = end;
     }
 
-    /** The process, with a boot id drawn from {@code entropy}; {@link #exit} halts it at once, without shutdown hooks. */
+    /** Creates a host with a random boot id, whose {@link #exit} halts the JVM without running shutdown hooks. */
     public static JvmHost halting(Entropy entropy) {
         return calling(entropy, status -> Runtime.getRuntime().halt(status));
     }
 
-    /** As {@link #halting}, but {@link #exit} calls {@code end}: for one of several components in a process. */
+    /** Creates a host whose {@link #exit} calls {@code onExit}, for a component that shares its process with others. */
     public static JvmHost calling(Entropy entropy, IntConsumer end) {
         return calling(entropy, filesLeft(), end);
     }
 
-    /** As above, for one that has only {@code filesMax} of the process's files. */
+    /** Creates a host whose {@link #exit} calls {@code onExit}, and that may use {@code filesMax} file descriptors. */
     public static JvmHost calling(Entropy entropy, long filesMax, IntConsumer end) {
         byte[] bytes = new byte[Long.BYTES];
         entropy.nextBytes(bytes);
@@ -41,7 +41,7 @@ public final class JvmHost implements Host {
         return new JvmHost(id, filesMax, end);
     }
 
-    /** How many more files this process may open ({@code ulimit -n}); what is not limited counts as {@link Long#MAX_VALUE}. */
+    /** Returns how many more files this process may open ({@code ulimit -n}), or {@link Long#MAX_VALUE} if unknown. */
     public static long filesLeft() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
                 ? Math.max(0, system.getMaxFileDescriptorCount() - system.getOpenFileDescriptorCount())

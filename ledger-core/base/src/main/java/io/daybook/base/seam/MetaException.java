@@ -4,7 +4,7 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
 
-/** A metadata operation was refused, or nobody knows whether it happened. */
+/** Thrown when a metadata operation has failed, or when its outcome is unknown. */
 public final class MetaException extends DaybookException {
     private static final long serialVersionUID = 1;
 
@@ -23,21 +23,21 @@ public final class MetaException extends DaybookException {
         return kind;
     }
 
-    /** Why. */
+    /** The reason for the failure. */
     public enum Kind {
-        /** No such node (or no parent to create it under). Nothing was written. */
+        /** The node does not exist, or the parent of a node to create does not. Nothing was written. */
         NO_NODE(Advice.GIVE_UP),
-        /** The node is there already. Nothing was written. */
+        /** The node already exists. Nothing was written. */
         NODE_EXISTS(Advice.GIVE_UP),
-        /** The node has another version. Nothing was written. */
+        /** The node's version differs from the expected one. Nothing was written. */
         BAD_VERSION(Advice.RETRY),
         /** The node has children. Nothing was written. */
         NOT_EMPTY(Advice.GIVE_UP),
-        /** The reply was lost: the write may or may not have happened (R7). */
+        /** The response was lost, so the write may or may not have been applied (R7). */
         AMBIGUOUS(Advice.RETRY),
-        /** No server could be asked. Nothing was written. */
+        /** No server could be reached. Nothing was written. */
         UNAVAILABLE(Advice.RETRY),
-        /** Not allowed, or malformed. Nothing was written. */
+        /** The request was not permitted or was malformed. Nothing was written. */
         REFUSED(Advice.GIVE_UP);
 
         private final Advice advice;

@@ -8,120 +8,137 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A tree of small versioned nodes shared by the cluster, with linearizable conditional writes.
+ * The cluster's metadata store: a tree of small versioned nodes with linearizable conditional writes, modelled on
+ * ZooKeeper.
  *
- * <p>Paths are absolute, {@code /}-separated, without a trailing slash. A node's version is 0 when created and grows by one with
- * each write. Failures are {@link MetaException}. An {@link MetaException.Kind#AMBIGUOUS} write may have happened: read back
- * before deciding anything (R7).
+ * <p>Paths are absolute and separated by {@code /}, without a trailing slash. A node's version starts at 0 and
+ * increases by one with each write. Operations fail with {@link MetaException}. A write that fails with
+ * {@link MetaException.Kind#AMBIGUOUS} may have been applied, so the caller must read the node before it decides what
+ * to do (R7).
  *
- * <p><b>Threads.</b> Safe from any thread; promises and watchers run on the loop the caller names.
+ * <p>Thread safety: all methods may be called from any thread. Promises complete, and watchers run, on the loop that
+ * the caller passes.
  *
  * @hidden
  */
 @Internal
 public interface MetaStore extends AutoCloseable {
 
-    /** After which everybody who logs in makes protected nodes, where the root of the cluster is protected. */
+    /**
+     * The time after the cluster's root is protected within which all authenticated clients start to protect new nodes.
+     */
     Duration PROTECTION_HEARD = Duration.ofSeconds(5);
 
-    /** Any version, in conditional writes. */
+    /** The expected version that makes a write unconditional. */
     int ANY_VERSION = -1;
 
-    /** The node, or null if there is none; the answer may be stale. */
+    /** Reads a node, and completes with null if it does not exist. The result may be stale. */
     Promise<@Nullable Node> get(String path, Loop loop);
 
-    /** The node as of some moment after the call, or null if there is none. */
+    /** Reads a node as of some moment after this call, and completes with null if it does not exist. */
     Promise<@Nullable Node> getLinearizable(String path, Loop loop);
 
     /**
-     * Makes a node under an existing parent. Completes with the path, which for {@link Mode#EPHEMERAL_SEQUENTIAL} ends in ten digits
-     * the store chose. Fails with NODE_EXISTS, or NO_NODE when the parent is missing.
+     * Creates a node under an existing parent, and completes with its path. For {@link Mode#EPHEMERAL_SEQUENTIAL}, the
+     * store appends ten digits to the path. Fails with NODE_EXISTS, or with NO_NODE if the parent is missing.
      */
     Promise<String> create(String path, byte[] data, Mode mode, Loop loop);
 
-    /** Makes {@code path} and its missing parents as empty persistent nodes; existing ones are left alone. */
+    /** Creates {@code path} and any missing parents as empty persistent nodes. Existing nodes are not changed. */
     Promise<Void> ensure(String path, Loop loop);
 
-    /** Replaces the data if the version matches; completes with the new version. Fails with BAD_VERSION or NO_NODE. */
+    /**
+     * Sets the data if the version matches (compare-and-set), and completes with the new version. Fails with
+     * BAD_VERSION or NO_NODE.
+     */
     Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop loop);
 
-    /** Removes a childless node if the version matches. Fails with BAD_VERSION, NO_NODE or NOT_EMPTY. */
+    /** Deletes a node without children if the version matches. Fails with BAD_VERSION, NO_NODE or NOT_EMPTY. */
     Promise<Void> delete(String path, int expectedVersion, Loop loop);
 
-    /** All or none of {@code operations}, as one write. Fails with the kind of the first operation that cannot be done. */
+    /** Applies {@code operations} as one atomic transaction. Fails with the error of the first operation that fails. */
     Promise<Void> multi(List<Op> operations, Loop loop);
 
-    /** Names of the children, sorted, or null if there is no such node; complete or failed, never cut short. */
+    /**
+     * Lists the sorted names of a node's children, or completes with null if the node does not exist. The list is never
+     * truncated.
+     */
     Promise<@Nullable List<String>> children(String path, Loop loop);
 
     /**
-     * From now on only who logs in as this client does may use the node at {@code path} and those below it. Others that log in make open nodes for some {@link #PROTECTION_HEARD} more. Fails with REFUSED, having
-     * changed nothing, if this client does not log in.
+     * Restricts the node at {@code path} and its descendants to clients with this client's credentials. Other
+     * authenticated clients may still create unprotected nodes for up to {@link #PROTECTION_HEARD}. Fails with REFUSED,
+     * and changes nothing, if this client has no credentials.
      */
     default Promise<Void> protect(String path, Loop loop) {
         Promise<Void> refused = loop.promise();
         refused.completeExceptionally(
-                new MetaException(MetaException.Kind.REFUSED, "this metadata store keeps nobody from " + path));
+                new MetaException(MetaException.Kind.REFUSED, "this metadata store does not support access control for " + path));
         return refused;
     }
 
     /**
-     * Calls {@code changed} on {@code loop} soon after the node at {@code path}, or its set of children, was created, changed or removed,
-     * and after a session was lost and found again; several changes may share a call, and a call may come without a change. Read
-     * again after each call.
+     * Calls {@code changed} on {@code loop} soon after the node at {@code path} is created, changed or deleted, after
+     * its set of children changes, and after a lost session is re-established. Notifications may be coalesced or
+     * spurious, so the caller should read the node again after each one.
      */
     Watch watch(String path, Runnable changed, Loop loop);
 
-    /** The session on which ephemeral nodes depend: changes whenever the old one expired and a new one began. */
+    /**
+     * Returns the id of the current session, which owns the ephemeral nodes. It changes when an expired session is
+     * replaced.
+     */
     long sessionId();
 
-    /** After which silence the session ends, where {@code asked} was asked for: the store may have bounds of its own. */
+    /** Returns the effective session timeout for a requested one, which the servers may have raised or lowered. */
     default Duration sessionTimeout(Duration asked) {
         return asked;
     }
 
     /**
-     * This store for requests that must reach the session {@code id} or none: once that has ended they fail with UNAVAILABLE. The default suits a store whose
-     * requests belong to the session in which they were made anyhow.
+     * Returns a view whose requests run only in session {@code id}, and fail with UNAVAILABLE once that session has
+     * expired. The default implementation suits a store that never moves a request to a new session.
      */
     default MetaStore inSession(long id) {
         return this;
     }
 
-    /** Calls {@code listener} on {@code loop} with each new state of the session. */
+    /** Calls {@code listener} on {@code loop} whenever the state of the session changes. */
     Watch watchSession(SessionListener listener, Loop loop);
 
-    /** Ends the session; ephemeral nodes vanish. What is asked afterwards fails with REFUSED: no waiting helps. */
+    /**
+     * Closes the session, which deletes its ephemeral nodes. Later requests fail with REFUSED, which is not retryable.
+     */
     @Override
     void close();
 
     /**
-     * How long a node lives.
+     * The lifetime of a node.
      *
      * @hidden
      */
     enum Mode {
         PERSISTENT,
-        /** Removed when the session that made it ends. */
+        /** The node is deleted when the session that created it ends. */
         EPHEMERAL,
-        /** Ephemeral, with ten increasing digits added to the name. */
+        /** The node is ephemeral, and an increasing ten-digit number is appended to its name. */
         EPHEMERAL_SEQUENTIAL
     }
 
     /**
-     * A node as read.
+     * The data and version information of a node.
      *
-     * @param data content; not to be changed
-     * @param version version of the data
-     * @param childrenVersion grows with each child made or removed
-     * @param createdMillis creation time by the store's clock, ms since the epoch
-     * @param ephemeralOwner session that owns the node, 0 if persistent
+     * @param data the content, which must not be modified
+     * @param version the version of the data
+     * @param childrenVersion increases whenever a child is created or deleted
+     * @param createdMillis the creation time on the store's clock, in milliseconds since the epoch
+     * @param ephemeralOwner the session that owns the node, or 0 if it is persistent
      * @hidden
      */
     record Node(byte[] data, int version, int childrenVersion, long createdMillis, long ephemeralOwner) {}
 
     /**
-     * One part of a {@link #multi}.
+     * One operation of a {@link #multi} transaction.
      *
      * @hidden
      */
@@ -139,7 +156,7 @@ public interface MetaStore extends AutoCloseable {
         record Delete(String path, int expectedVersion) implements Op {}
 
         /**
-         * Only asserts that the node exists with this version.
+         * Checks that the node exists with this version, without changing it.
          *
          * @hidden
          */
@@ -147,22 +164,22 @@ public interface MetaStore extends AutoCloseable {
     }
 
     /**
-     * State of the session.
+     * The state of the session.
      *
      * @hidden
      */
     enum Session {
         CONNECTED,
-        /** No server answers; the session may still live. */
+        /** No server is reachable, but the session may still be alive. */
         SUSPENDED,
-        /** The old session is gone with its ephemeral nodes; a new one began. */
+        /** The old session has expired and its ephemeral nodes are gone. A new session has started. */
         RENEWED,
-        /** Closed by us. */
+        /** This client has closed the session. */
         CLOSED
     }
 
     /**
-     * Told of changes of the session.
+     * Receives changes of the session state.
      *
      * @hidden
      */
@@ -171,7 +188,7 @@ public interface MetaStore extends AutoCloseable {
     }
 
     /**
-     * Something to stop being told of.
+     * A registered watch or listener. Closing it stops the notifications.
      *
      * @hidden
      */

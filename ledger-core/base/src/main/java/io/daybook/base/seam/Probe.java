@@ -3,15 +3,15 @@ package io.daybook.base.seam;
 import io.daybook.base.Internal;
 
 /**
- * Marks and choices inside the code that a simulation uses: which branches were taken, and rare choices made common. In production
- * marks do nothing and every decision is 0.
+ * A simulation hook that Daybook no longer calls. It exists only because an older method signature mentions it. Pass
+ * {@link #NONE} where one is required.
  *
  * @hidden
  */
 @Internal
 public interface Probe {
 
-    /** The probe of production. */
+    /** A probe that ignores all marks and always decides 0. */
     Probe NONE = new Probe() {
         @Override
         public void reached(Enum<?> mark) {}
@@ -22,9 +22,9 @@ public interface Probe {
         }
     };
 
-    /** Notes that the branch {@code mark} was taken; each machine has an enum of its branches. */
+    /** Records that the code branch {@code mark} was taken. */
     void reached(Enum<?> mark);
 
-    /** Chooses a number from 0 to {@code n} − 1; 0 is what production does. */
+    /** Chooses a number from 0 to {@code n - 1}, where 0 selects the normal behaviour. */
     int decision(String id, int n);
 }

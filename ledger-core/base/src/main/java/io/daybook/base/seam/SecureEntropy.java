@@ -4,15 +4,16 @@ import java.security.SecureRandom;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The randomness of the operating system: {@link #nextBytes} is fit for keys, {@link #nextLong} is quick and fit for ids, spreading and
- * back-off only.
+ * The production {@link Entropy}. {@link #nextBytes} is cryptographically secure and suitable for keys.
+ * {@link #nextLong} is fast but not secure, and is suitable only for ids, load spreading and backoff jitter.
  */
 public final class SecureEntropy implements Entropy {
     private final SecureRandom secure = new SecureRandom();
 
     @Override
     public long nextLong() {
-        return ThreadLocalRandom.current().nextLong(); // no lock and no system call: it is asked for on hot paths
+        // This is called on hot paths, so it must not take a lock or make a system call.
+        return ThreadLocalRandom.current().nextLong();
     }
 
     @Override

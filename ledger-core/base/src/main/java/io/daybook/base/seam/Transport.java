@@ -6,10 +6,11 @@ import io.daybook.base.exec.Promise;
 import java.time.Duration;
 
 /**
- * Carries frames between processes: messages of a 4-byte big-endian length and that many bytes, in order, per connection.
+ * Opens connections that carry frames between processes. A frame is a 4-byte big-endian length followed by that many
+ * bytes. Frames on a connection are delivered in order.
  *
- * <p>The frame limit is set where the transport is made; it bounds the whole frame including its length. A frame that
- * announces more, or a negative or zero length, closes the connection as soon as the length has been read.
+ * <p>The maximum frame size, which includes the length prefix, is set when the transport is created. A frame that is
+ * too large, or whose length is zero or negative, closes the connection as soon as its length has been read.
  *
  * @hidden
  */
@@ -17,21 +18,23 @@ import java.time.Duration;
 public interface Transport extends AutoCloseable {
 
     /**
-     * Starts to accept connections at {@code at}. Each accepted connection belongs to one of the transport's loops, where
-     * {@code acceptor} is asked for its handler. Completes on {@code loop}; fails with a TransportException when the address
-     * cannot be bound.
+     * Starts to accept connections at {@code at}. Each connection is assigned to one of the transport's loops, on which
+     * {@code acceptor} creates its handler. The promise completes on {@code loop}, and fails with
+     * {@link TransportException} if the address cannot be bound.
      */
     Promise<Listener> listen(HostPort at, Acceptor acceptor, Loop loop);
 
     /**
-     * Opens a connection that belongs to {@code loop}: its handler is called there only, and the promise completes there.
-     * Fails with a TransportException when there is no connection after {@code timeout}.
+     * Opens a connection that belongs to {@code loop}. The handler is called, and the promise completes, on that loop.
+     * Fails with {@link TransportException} if no connection is established within {@code timeout}.
      */
     Promise<Conn> connect(HostPort to, Loop loop, ConnHandler handler, Duration timeout);
 
     /**
-     * As {@link #connect(HostPort, Loop, ConnHandler, Duration)}, but to a bookie that is known by its id: a transport with TLS makes sure that it is the one
-     * which answers. A transport without, as that of the simulator, connects to the address.
+     * Opens a connection to a specific bookie. A transport with TLS verifies the bookie's identity. A transport without
+     * TLS, such as the simulator's, just connects to the address.
+     *
+     * @see #connect(HostPort, Loop, ConnHandler, Duration)
      */
     default Promise<Conn> connect(Peer to, Loop loop, ConnHandler handler, Duration timeout) {
         return connect(to.address(), loop, handler, timeout);
@@ -40,41 +43,44 @@ public interface Transport extends AutoCloseable {
     /**
      * A bookie to connect to.
      *
-     * @param id its id, which its certificate must say if it says any
-     * @param tls whether it speaks TLS from the first byte, and nothing else
+     * @param id the bookie's id, which must match its certificate if that contains an id
+     * @param tls whether the bookie accepts only TLS, starting with the first byte
      * @hidden
      */
     record Peer(HostPort address, String id, boolean tls) {}
 
-    /** Closes all listeners and connections; returns when none is left. */
+    /** Closes all listeners and connections, and waits until they are closed. */
     @Override
     void close();
 
     /**
-     * Names the handler of a new connection.
+     * Creates the handlers of accepted connections.
      *
      * @hidden
      */
     interface Acceptor {
 
-        /** Called on the connection's loop before any of its frames. */
+        /** Returns the handler for a new connection. Called on the connection's loop, before any frame is delivered. */
         ConnHandler accept(Conn conn);
 
-        /** Told of a peer that the transport turned away before there was a connection, as one without a valid certificate; on the connection's loop. */
+        /**
+         * Called on the connection's loop when the transport rejects a peer before {@link #accept}, for example because
+         * it has no valid certificate.
+         */
         default void onRefused(HostPort peer, TransportException why) {}
     }
 
     /**
-     * An open listening address.
+     * A listening socket.
      *
      * @hidden
      */
     interface Listener {
 
-        /** The address with the port that was really bound. */
+        /** Returns the bound address, with the actual port. */
         HostPort address();
 
-        /** Stops accepting; connections that exist stay. Safe from any thread. */
+        /** Stops accepting connections. Existing connections stay open. Thread-safe. */
         void close();
     }
 }

@@ -4,7 +4,7 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
 
-/** A listener or a connection could not be opened. */
+/** Thrown when an address cannot be bound or a connection cannot be established. */
 public final class TransportException extends DaybookException {
     private static final long serialVersionUID = 1;
 

@@ -3,19 +3,19 @@ package io.daybook.base.time;
 import java.time.Duration;
 
 /**
- * A wall clock that is checked against other clocks, so that one wrong clock does no harm. Safe from any thread.
+ * A wall clock that is checked against other clocks, so that a single wrong clock does no harm. Thread-safe.
  *
  * <p>{@link #millis} is the best estimate, for timestamps. To decide that a period has elapsed, store its start from
  * {@link #latestMillis} and compare its end with {@link #earliestMillis}.
  */
 public interface CheckedClock extends Clock {
-    /** Clocks that differ by no more than this agree. */
+    /** The maximum difference at which two clocks are considered to agree. */
     Duration TOLERANCE = Duration.ofSeconds(2);
 
-    /** Returns a time that has passed even if one clock is ahead. */
+    /** Returns a lower bound for the current time, which holds even if one clock is ahead. */
     long earliestMillis();
 
-    /** Returns a time that is not in the past even if one clock is behind. */
+    /** Returns an upper bound for the current time, which holds even if one clock is behind. */
     long latestMillis();
 
     /** Returns {@code clock} if it is checked, or else a view that trusts it. */

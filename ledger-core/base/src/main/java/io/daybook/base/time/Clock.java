@@ -3,16 +3,16 @@ package io.daybook.base.time;
 import io.daybook.base.Internal;
 
 /**
- * Tells monotonic and wall time; one of the few doors to the outside world. Safe from any thread.
+ * A source of monotonic time and wall-clock time, which the simulator can replace. Thread-safe.
  *
  * @hidden
  */
 @Internal
 public interface Clock {
 
-    /** Nanoseconds on a clock that never goes back; only differences mean something. */
+    /** Returns monotonic time in nanoseconds. Only differences between values are meaningful. */
     long nanos();
 
-    /** Milliseconds since the epoch, UTC; may jump in either direction. */
+    /** Returns the wall-clock time in milliseconds since the epoch. It may jump in either direction. */
     long millis();
 }

@@ -3,30 +3,30 @@ package io.daybook.base.time;
 import java.time.Duration;
 
 /**
- * The moment on a {@link Clock}'s monotonic scale after which a caller no longer waits.
+ * The point in monotonic time at which a caller stops waiting.
  *
- * @param nanos reading of {@link Clock#nanos()}; compare by difference only
+ * @param nanos a value of {@link Clock#nanos()}, which must be compared only by subtraction
  */
 public record Deadline(long nanos) {
 
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
-    /** The deadline {@code wait} from now; waits over 100 years are cut to that, negative ones to none. */
+    /** Returns the deadline that is {@code timeout} from now. The timeout is clamped to between 0 and 100 years. */
     public static Deadline after(Clock clock, Duration wait) {
         return new Deadline(clock.nanos() + nanos(wait));
     }
 
-    /** {@code wait} as nanoseconds between 0 and 100 years, whatever a caller wrote. */
+    /** Converts {@code timeout} to nanoseconds, clamped to between 0 and 100 years so that it cannot overflow. */
     public static long nanos(Duration wait) {
         return wait.isNegative() ? 0 : (wait.compareTo(LONGEST) > 0 ? LONGEST : wait).toNanos();
     }
 
-    /** Nanoseconds left, zero or less once the deadline has passed. */
+    /** Returns the remaining nanoseconds, which are zero or negative once the deadline has passed. */
     public long remainingNanos(Clock clock) {
         return nanos - clock.nanos();
     }
 
-    /** True once the deadline has passed. */
+    /** Returns whether the deadline has passed. */
     public boolean expired(Clock clock) {
         return remainingNanos(clock) <= 0;
     }

@@ -1,8 +1,8 @@
 /**
- * Time as a value: {@link io.daybook.base.time.Clock} is the only way to ask what time it is, {@link
- * io.daybook.base.time.Deadline} the only way to say how long a caller is willing to wait.
+ * Clocks and deadlines. All code reads the time through {@link io.daybook.base.time.Clock}, and expresses time limits
+ * as a {@link io.daybook.base.time.Deadline}.
  *
- * <p>Nothing here knows threads, files or sockets. No safety rule of the ledger protocol depends on a clock (R4).
+ * <p>The safety of the ledger protocol does not depend on any clock (R4).
  */
 @NullMarked
 package io.daybook.base.time;

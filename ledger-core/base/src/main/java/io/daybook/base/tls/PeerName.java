@@ -13,18 +13,20 @@ import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a certificate belongs to, as the URI in it says: {@code daybook://<cluster>/<kind>/<name>}.
+ * The identity in a Daybook certificate, which is stored as a subject alternative name of the form
+ * {@code daybook://<cluster>/<kind>/<name>}.
  *
- * @param cluster name of the cluster, which its authority chose
+ * @param cluster the name of the cluster, as chosen by its certificate authority
  * @param kind {@code bookie}, {@code client} or {@code proxy}
- * @param name a bookie's id, or the name of a program or person
+ * @param name the id of a bookie, or the name of a program or person
  */
 public record PeerName(String cluster, String kind, String name) {
     public static final String BOOKIE = "bookie";
     public static final String CLIENT = "client";
     public static final String PROXY = "proxy";
 
-    private static final int URI_NAME = 6; // type of an alternative name, RFC 5280
+    // The type number of a URI subject alternative name (RFC 5280).
+    private static final int URI_NAME = 6;
     private static final Pattern FORM =
             Pattern.compile("daybook://([A-Za-z0-9._-]{1,100})/(bookie|client|proxy)/([A-Za-z0-9._:-]{1,200})");
 
@@ -32,17 +34,17 @@ public record PeerName(String cluster, String kind, String name) {
         String uri = "daybook://%s/%s/%s".formatted(cluster, kind, name);
         Check.argument(
                 FORM.matcher(uri).matches(),
-                "'%s' names no peer: it is daybook://<cluster>/bookie, client or proxy/<name>, of letters, digits, '.', '_', '-' and ':'",
+                "'%s' is not a valid peer name: expected daybook://<cluster>/<bookie, client or proxy>/<name>, with letters, digits, '.', '_', '-' and ':'",
                 uri);
     }
 
-    /** The peer that {@code uri} names, or null if it is no such URI. */
+    /** Parses an identity URI, or returns null if {@code uri} is not one. */
     public static @Nullable PeerName parse(String uri) {
         Matcher parts = FORM.matcher(uri);
         return parts.matches() ? new PeerName(parts.group(1), parts.group(2), parts.group(3)) : null;
     }
 
-    /** The peer that {@code certificate} names, or null if it has no such URI, as those made for BookKeeper have none. */
+    /** Returns the identity in {@code certificate}, or null if it has none, like certificates issued for BookKeeper. */
     public static @Nullable PeerName of(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -57,13 +59,14 @@ public record PeerName(String cluster, String kind, String name) {
             }
             return null;
         } catch (CertificateParsingException unreadable) {
-            return null; // then it names nobody
+            // A certificate with unparsable names has no identity.
+            return null;
         }
     }
 
     /**
-     * The identity that access rules know the owner of {@code certificate} by: {@code <kind>/<name>} of its URI, without one {@code subject/} and its common name,
-     * or null if it has neither.
+     * Returns the identity that access rules match for {@code certificate}. This is {@code <kind>/<name>} from its URI,
+     * or else {@code subject/<common name>}, or null if it has neither.
      */
     public static @Nullable String identity(X509Certificate certificate) {
         PeerName peer = of(certificate);
@@ -83,12 +86,12 @@ public record PeerName(String cluster, String kind, String name) {
         }
     }
 
-    /** The URI that a certificate holds. */
+    /** Returns the URI to put into a certificate. */
     public String uri() {
         return "daybook://%s/%s/%s".formatted(cluster, kind, name);
     }
 
-    /** As access rules write it, such as {@code bookie/b1}. */
+    /** Returns the form that access rules use, such as {@code bookie/b1}. */
     @Override
     public String toString() {
         return kind + "/" + name;

@@ -13,11 +13,15 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Believes the certificates that lead to the authorities named last, by the rules of the JDK, unless the key is too short. Safe from any thread. */
+/**
+ * A trust manager whose certificate authorities can be replaced at run time. It applies the JDK's PKIX validation, and
+ * also rejects keys that are too short. Thread-safe.
+ */
 final class PeerTrust extends X509ExtendedTrustManager {
-    private volatile @Nullable X509ExtendedTrustManager rules; // null: nobody is believed
+    // Null if no authorities are configured, in which case no certificate is trusted.
+    private volatile @Nullable X509ExtendedTrustManager rules;
 
-    /** Believes these from now on. */
+    /** Replaces the trusted certificate authorities. */
     void believe(List<X509Certificate> authorities) {
         rules = authorities.isEmpty() ? null : rulesOf(authorities);
     }
@@ -36,7 +40,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
                     return extended;
                 }
             }
-            throw new TlsException("this Java has no rules for X.509 certificates", null);
+            throw new TlsException("this JVM has no trust manager for X.509 certificates", null);
         } catch (IOException | GeneralSecurityException refused) {
             throw new TlsException("the authorities cannot be used: " + refused.getMessage(), refused);
         }
@@ -45,7 +49,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     private X509ExtendedTrustManager of(X509Certificate[] chain) throws CertificateException {
         X509ExtendedTrustManager now = rules;
         if (now == null) {
-            throw new CertificateException("no authorities are configured, so no certificate is believed");
+            throw new CertificateException("no authorities are configured, so no certificate is trusted");
         }
         for (X509Certificate each : chain) {
             if (TlsCredentials.weak(each.getPublicKey())) {

@@ -7,15 +7,17 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files with which a process proves who it is, and by which it knows its peers: the keys {@code certificate} to {@code old-versions} of a section {@code tls}.
+ * The TLS files of a process: its own certificate and key, and the certificate authorities that it trusts. They
+ * correspond to the keys {@code certificate} to {@code old-versions} in a {@code tls} section of the configuration.
  *
- * <p>A file whose name ends in {@code .p12} or {@code .pfx} is PKCS12, any other one PEM.
+ * <p>A file whose name ends in {@code .p12} or {@code .pfx} is read as PKCS12, and any other file as PEM.
  *
- * @param certificate own certificate, followed by those that lead to its authority; null: none is shown, which only a client can do
- * @param key private key; null: it is in the file of the certificate
- * @param authorities certificates that those of peers must lead to; null: no peer's certificate is believed
- * @param password file that holds the password of the PKCS12 files; null: they have an empty one
- * @param oldVersions whether TLS 1.2 is spoken too, for peers without 1.3
+ * @param certificate this process's certificate, followed by any intermediate certificates; null to present none, which
+ *     only a client may do
+ * @param key the private key, or null if the certificate file contains it
+ * @param authorities the CA certificates used to verify peers, or null to trust no peer
+ * @param password the file with the password of the PKCS12 files, or null for an empty password
+ * @param oldVersions whether TLS 1.2 is accepted as well as TLS 1.3
  */
 public record TlsConfig(
         @Nullable Path certificate,
@@ -28,12 +30,17 @@ public record TlsConfig(
         Check.argument(certificate != null || key == null, "a key needs the certificate that belongs to it");
     }
 
-    /** Certificate and key in one file, as {@code daybook tls init} makes it. */
+    /**
+     * Returns a configuration with certificate and key in one file, as created by {@code daybook tls init}.
+     *
+     * @param certificateAndKey the file with the certificate chain and the private key
+     * @param authorities the file with the trusted CA certificates
+     */
     public static TlsConfig of(Path certificateAndKey, Path authorities) {
         return new TlsConfig(certificateAndKey, null, authorities, null, false);
     }
 
-    /** Reads the section; problems are recorded there. */
+    /** Reads the configuration from {@code section}, to which invalid values are reported. */
     public static TlsConfig from(ConfigSection section) {
         Path certificate = path(section, "certificate");
         Path key = path(section, "key");
@@ -54,12 +61,12 @@ public record TlsConfig(
         try {
             return text.isEmpty() ? null : Path.of(text);
         } catch (InvalidPathException noPath) {
-            section.problem(name, "'%s' is no name of a file".formatted(text));
+            section.problem(name, "'%s' is not a valid file name".formatted(text));
             return null;
         }
     }
 
-    /** These files, with TLS 1.2 or without. */
+    /** Returns a copy that accepts TLS 1.2 as well as TLS 1.3 if {@code enabled} is true. */
     public TlsConfig withOldVersions(boolean spoken) {
         return new TlsConfig(certificate, key, authorities, password, spoken);
     }

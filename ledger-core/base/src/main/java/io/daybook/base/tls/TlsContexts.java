@@ -18,12 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Netty's contexts for the files of a {@link TlsConfig}, renewed within two seconds after the files change; connections that exist stay as they are.
+ * Provides Netty SSL contexts for a {@link TlsConfig}, and reloads them within two seconds when the files change.
+ * Existing connections are not affected by a reload.
  *
- * <p>What changed is used only when all files together are valid: until then the set before stays in use, and the log says why. The contents decide, not the
- * times of the files. Ask for a context at each new connection, and keep none.
+ * <p>Changes are detected by content, not by modification time. New files are used only if they are valid as a set.
+ * Until then the previous files stay in use, and the reason is logged. Callers must get a context for each new
+ * connection instead of caching one.
  *
- * <p><b>Threads.</b> Has one of its own for files and the arithmetic of handshakes. All methods are safe from any.
+ * <p>Thread safety: all methods may be called from any thread. A dedicated thread reads the files and runs the
+ * CPU-intensive parts of handshakes.
  */
 public final class TlsContexts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
@@ -31,7 +34,8 @@ public final class TlsContexts implements AutoCloseable {
     private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
     private static final Duration WARN_BEFORE = Duration.ofDays(14);
     private static final Duration WARN_EVERY = Duration.ofDays(1);
-    private static final long SESSION_SECONDS = 300; // a session may be resumed without a new look at the certificate
+    // Kept short, because resuming a session does not validate the certificate again.
+    private static final long SESSION_SECONDS = 300;
     private static final String[] NEW_ONLY = {"TLSv1.3"};
     private static final String[] NEW_AND_OLD = {"TLSv1.3", "TLSv1.2"};
 
@@ -41,11 +45,12 @@ public final class TlsContexts implements AutoCloseable {
     private final PeerTrust trust = new PeerTrust();
 
     private volatile Current current;
-    private @Nullable String complaint; // this and below: the loop only
+    // The last logged reload error. This field and those below are used only on the loop.
+    private @Nullable String complaint;
     private long warnedNanos;
     private boolean warned;
 
-    /** What is in use. */
+    /** The files, credentials and contexts that are in use. */
     private record Current(
             TlsFiles files,
             TlsCredentials credentials,
@@ -60,9 +65,10 @@ public final class TlsContexts implements AutoCloseable {
     }
 
     /**
-     * Reads the files and goes on watching them. Blocks for reading. Fails with {@link TlsException}, which names the file.
+     * Reads the files, which blocks, and starts to watch them.
      *
-     * @param name of the thread, such as {@code db}
+     * @param name the prefix of the thread's name, such as {@code db}
+     * @throws TlsException if a file is unreadable or invalid
      */
     public static TlsContexts open(TlsConfig config, String name) {
         return open(config, name, SystemClock.INSTANCE);
@@ -83,7 +89,7 @@ public final class TlsContexts implements AutoCloseable {
             String doubt = credentials.refusedByOwnAuthorities(contexts.now());
             if (doubt != null && !credentials.authorities().isEmpty()) {
                 LOG.warn(
-                        "peers with the authorities of {} refuse the {}: {}", config.authorities(), credentials, doubt);
+                        "peers that trust the authorities in {} will reject the {}: {}", config.authorities(), credentials, doubt);
             }
             contexts.lookAgain();
         });
@@ -102,7 +108,8 @@ public final class TlsContexts implements AutoCloseable {
                         .build();
             }
             SslContext opening = common(client, versions).build();
-            trust.believe(credentials.authorities()); // last, since nothing may change if one of these is refused
+            // This comes last, so that nothing changes if building a context fails.
+            trust.believe(credentials.authorities());
             return new Current(files, credentials, server, opening);
         } catch (SSLException | IllegalArgumentException refused) {
             throw new TlsException("the %s cannot be used: %s".formatted(credentials, refused.getMessage()), refused);
@@ -117,9 +124,10 @@ public final class TlsContexts implements AutoCloseable {
     }
 
     /**
-     * For connections that others open. It asks them for no certificate: whoever wants one says so to the engine of the connection.
+     * Returns the context for accepted connections. It does not request a client certificate, so a caller that needs
+     * one must enable that on the connection's {@code SSLEngine}.
      *
-     * @throws TlsException if there is no certificate to show
+     * @throws TlsException if no certificate is configured
      */
     public SslContext server() {
         SslContext server = current.server;
@@ -129,34 +137,36 @@ public final class TlsContexts implements AutoCloseable {
         return server;
     }
 
-    /** For connections that this process opens; a handler made with host and port verifies the host. */
+    /** Returns the context for outgoing connections. A handler created with a host and port verifies the host name. */
     public SslContext client() {
         return current.client;
     }
 
-    /** The keys and certificates in use. */
+    /** Returns the key and certificates that are in use. */
     public TlsCredentials credentials() {
         return current.credentials;
     }
 
-    /** Believes whom the authorities in use at the moment of a handshake vouch for. */
+    /** Returns a trust manager that always uses the currently loaded certificate authorities. */
     public X509ExtendedTrustManager trust() {
         return trust;
     }
 
-    /** Where the arithmetic of handshakes is best done: it takes a millisecond, which connections on a loop would wait. */
+    /**
+     * Returns the executor for handshake computations. They take about a millisecond, which would stall an I/O thread.
+     */
     public Executor executor() {
         return loop;
     }
 
-    // ---- watching; on the loop
+    // ---- reloading, on the loop
 
     private void lookAgain() {
         look();
         loop.schedule(LOOK_EVERY.toNanos(), this::lookAgain);
     }
 
-    /** Uses what the files say now, if it is valid. */
+    /** Reloads the files if they have changed and are valid. */
     void look() {
         Current before = current;
         try {
@@ -169,7 +179,7 @@ public final class TlsContexts implements AutoCloseable {
             if (!Objects.equals(complaint, unusable.getMessage())) {
                 complaint = unusable.getMessage();
                 LOG.error(
-                        "the {} stays in use, since what replaces it is not valid: {}", before.credentials, complaint);
+                        "the {} stays in use, because the new files are not valid: {}", before.credentials, complaint);
             }
         }
         warnOfExpiry();
@@ -184,11 +194,11 @@ public final class TlsContexts implements AutoCloseable {
         }
         String refused = next.refusedByOwnAuthorities(now);
         if (refused != null && before.credentials.refusedByOwnAuthorities(now) == null) {
-            throw new TlsException("the %s does not lead to the authorities: %s".formatted(next, refused), null);
+            throw new TlsException("the %s does not chain to a trusted authority: %s".formatted(next, refused), null);
         }
         current = contexts(files, next);
         warned = false;
-        LOG.info("the {} is in use now, until {}", next, expiry);
+        LOG.info("now using the {}, which is valid until {}", next, expiry);
     }
 
     private void warnOfExpiry() {
@@ -212,7 +222,7 @@ public final class TlsContexts implements AutoCloseable {
         return Instant.ofEpochMilli(clock.millis());
     }
 
-    /** Ends the thread. Contexts that are in use stay valid. */
+    /** Stops the thread. Contexts that are in use remain valid. */
     @Override
     public void close() {
         loop.close();

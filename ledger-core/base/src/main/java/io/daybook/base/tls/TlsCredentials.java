@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A private key, its certificates, and the authorities that are trusted: one consistent set.
+ * A validated set of a private key, its certificate chain, and the trusted certificate authorities.
  *
- * @param key null if there is no certificate
- * @param chain own certificate first, each signed by the next
- * @param authorities what the certificates of peers must lead to
+ * @param key the private key, or null if there is no certificate
+ * @param chain this process's certificate first, with each certificate signed by the next
+ * @param authorities the CA certificates used to verify peers
  */
 public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> chain, List<X509Certificate> authorities) {
     private static final int RSA_BITS_MIN = 2048;
@@ -34,7 +34,11 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
         authorities = List.copyOf(authorities);
     }
 
-    /** Reads and checks the files. Blocks. Fails with {@link TlsException}, which names the file. */
+    /**
+     * Reads and validates the files. This method blocks.
+     *
+     * @throws TlsException if a file is unreadable or invalid
+     */
     public static TlsCredentials load(TlsConfig config) {
         return TlsFiles.read(config).credentials();
     }
@@ -63,7 +67,7 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
         return new TlsCredentials(key, chain, authorities);
     }
 
-    /** Whether {@code key} and {@code certified} are the two halves of one pair: what one signs, the other verifies. */
+    /** Returns whether the keys form a pair, by signing with one and verifying with the other. */
     private static boolean belong(PrivateKey key, PublicKey certified) {
         String algorithm = switch (key.getAlgorithm()) {
             case "EC" -> "SHA256withECDSA";
@@ -84,13 +88,13 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
         }
     }
 
-    /** Whether a key is too short to be believed. */
+    /** Returns whether a key is too short to be trusted. */
     static boolean weak(PublicKey key) {
         return (key instanceof RSAPublicKey rsa && rsa.getModulus().bitLength() < RSA_BITS_MIN)
                 || (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() < EC_BITS_MIN);
     }
 
-    /** When the first certificate of the chain ends that does; null if there is none. */
+    /** Returns the earliest expiry time in the chain, or null if there is no certificate. */
     public @Nullable Instant expiry() {
         return chain.stream()
                 .map(each -> each.getNotAfter().toInstant())
@@ -98,12 +102,15 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
                 .orElse(null);
     }
 
-    /** Who this process is, or null if its certificate does not say so. */
+    /** Returns the identity in this process's certificate, or null if it has none. */
     public @Nullable PeerName name() {
         return chain.isEmpty() ? null : PeerName.of(chain.get(0));
     }
 
-    /** Why peers with these same authorities would refuse our certificate at {@code now}, or null if they would not. */
+    /**
+     * Validates the chain against the authorities of this set, as a peer with the same authorities would at
+     * {@code now}. Returns the reason for a rejection, or null if the chain is valid.
+     */
     @Nullable
     String refusedByOwnAuthorities(Instant now) {
         if (chain.isEmpty()) {
@@ -130,7 +137,7 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
         }
     }
 
-    /** Never the key. */
+    /** Describes the certificate. The private key is never included. */
     @Override
     public String toString() {
         return chain.isEmpty()

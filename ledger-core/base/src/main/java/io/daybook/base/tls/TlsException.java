@@ -4,7 +4,7 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
 
-/** Certificates or keys cannot be used; the message names the file and what to do. */
+/** Thrown when a certificate or key cannot be used. The message names the file and says what to do. */
 public final class TlsException extends DaybookException {
     private static final long serialVersionUID = 1;
 

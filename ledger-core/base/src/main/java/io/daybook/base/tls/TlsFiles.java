@@ -30,9 +30,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of all files of a {@link TlsConfig}, read at one moment, so that what is checked is what is used.
+ * A snapshot of the contents of all files of a {@link TlsConfig}. Validation and use work on the same bytes, even if
+ * the files change in between.
  *
- * <p>Reading blocks. A file of secrets that group or others can read is refused.
+ * <p>Reading blocks. A file with a key or password is rejected if its group or other users have access to it.
  */
 final class TlsFiles {
     private static final long SIZE_MAX = 1 << 20;
@@ -77,7 +78,7 @@ final class TlsFiles {
                     Secret.checkPrivate(file);
                 }
                 if (Files.size(file) > SIZE_MAX) {
-                    throw new TlsException("%s is larger than 1 MiB; no certificate is".formatted(file), null);
+                    throw new TlsException("%s is larger than 1 MiB, which is too large for a certificate or key".formatted(file), null);
                 }
                 contents.put(file, Files.readAllBytes(file));
             } catch (IOException unreadable) {
@@ -96,7 +97,7 @@ final class TlsFiles {
         return contents.getOrDefault(file, new byte[0]);
     }
 
-    /** What the files hold, checked. */
+    /** Parses and validates the files. */
     TlsCredentials credentials() {
         Path own = config.certificate();
         Path trusted = config.authorities();
@@ -152,13 +153,15 @@ final class TlsFiles {
         try {
             encoded = Base64.getMimeDecoder().decode(found.group(2));
         } catch (IllegalArgumentException malformed) {
-            throw new TlsException("the key in %s is damaged".formatted(file), null); // the cause could quote it
+            // The cause is omitted, because its message could contain part of the key.
+            throw new TlsException("the key in %s is damaged".formatted(file), null);
         }
         for (String algorithm : ALGORITHMS) {
             try {
                 return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
             } catch (GeneralSecurityException another) {
-                continue; // of another algorithm, or damaged
+                // The key uses another algorithm, or is damaged.
+                continue;
             }
         }
         throw new TlsException(
@@ -171,7 +174,7 @@ final class TlsFiles {
 
     private record Store(@Nullable PrivateKey key, List<X509Certificate> certificates) {}
 
-    /** The key of a PKCS12 file with its chain; in one without a key, all certificates. */
+    /** Returns the key and its chain from a PKCS12 file, or all certificates if the file has no key. */
     private Store fromStore(Path file) {
         Path secret = config.password();
         char[] password = secret == null ? new char[0] : text(secret).strip().toCharArray();

@@ -4,14 +4,20 @@ import java.util.Locale;
 
 /** Whether connections between bookies and clients are encrypted. */
 public enum TlsMode {
-    /** Never. */
+    /** Connections use plaintext. */
     OFF,
-    /** Where both sides can: a connection begins in clear and changes to TLS when the client asks for it, as BookKeeper does it. */
+    /**
+     * Connections use TLS if both sides support it. A connection starts in plaintext and is upgraded when the client
+     * requests it (STARTTLS), as in Apache BookKeeper.
+     */
     COMPATIBLE,
-    /** Always: a Daybook bookie speaks nothing else, a client sends no request before the connection is encrypted. */
+    /**
+     * Connections always use TLS. A Daybook bookie accepts nothing else, and a client sends no request before the
+     * connection is encrypted.
+     */
     REQUIRED;
 
-    /** As in a configuration file. */
+    /** Returns the lower-case name that is used in configuration files. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

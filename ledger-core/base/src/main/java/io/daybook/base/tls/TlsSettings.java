@@ -4,22 +4,23 @@ import io.daybook.base.config.ConfigSection;
 import io.daybook.base.error.Check;
 
 /**
- * Whether and how the connections of a bookie or a client are encrypted: a section {@code tls} of the configuration file.
+ * The TLS settings of a bookie or client, from a {@code tls} section of the configuration.
  *
- * @param files not used while the mode is {@link TlsMode#OFF}
+ * @param mode whether connections are encrypted
+ * @param files the certificates and keys, which are ignored if the mode is {@link TlsMode#OFF}
  */
 public record TlsSettings(TlsMode mode, TlsConfig files) {
-    /** Everything in clear. */
+    /** The settings for plaintext connections. */
     public static final TlsSettings OFF = new TlsSettings(TlsMode.OFF, new TlsConfig(null, null, null, null, false));
 
     public TlsSettings {
-        Check.argument(mode == TlsMode.OFF || files.authorities() != null, "TLS needs authorities to know peers by");
+        Check.argument(mode == TlsMode.OFF || files.authorities() != null, "TLS needs authorities (CA certificates) to verify peers");
     }
 
     /**
-     * Reads the section; problems are recorded there.
+     * Reads the settings from {@code section}, to which invalid values are reported.
      *
-     * @param server whether others connect too, which needs a certificate
+     * @param server whether this process accepts connections, in which case it needs a certificate
      */
     public static TlsSettings from(ConfigSection section, boolean server) {
         String text = section.text("mode", TlsMode.OFF.toString());
@@ -36,7 +37,7 @@ public record TlsSettings(TlsMode mode, TlsConfig files) {
             return new TlsSettings(mode, files);
         }
         if (files.authorities() == null) {
-            section.problem("authorities", "is missing; name the file with the certificates that peers' must lead to");
+            section.problem("authorities", "is missing; name the file with the CA certificates that are used to verify peers");
             return OFF;
         }
         if (server && files.certificate() == null) {
@@ -46,6 +47,7 @@ public record TlsSettings(TlsMode mode, TlsConfig files) {
         return new TlsSettings(mode, files);
     }
 
+    /** Returns whether the mode is not {@link TlsMode#OFF}. */
     public boolean on() {
         return mode != TlsMode.OFF;
     }

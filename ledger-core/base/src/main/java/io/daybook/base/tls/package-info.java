@@ -1,9 +1,10 @@
 /**
- * Certificates: {@link io.daybook.base.tls.TlsConfig} names the files, {@link io.daybook.base.tls.TlsCredentials} is what they hold, checked, and {@link
- * io.daybook.base.tls.TlsContexts} keeps Netty's contexts up to date with them while the process runs. {@link io.daybook.base.tls.PeerName} is who a certificate
- * belongs to.
+ * TLS certificates and keys. {@link io.daybook.base.tls.TlsConfig} names the files, and
+ * {@link io.daybook.base.tls.TlsCredentials} holds their validated contents. {@link io.daybook.base.tls.TlsContexts}
+ * provides Netty SSL contexts and reloads them when the files change. {@link io.daybook.base.tls.PeerName} is the
+ * identity in a certificate.
  *
- * <p>Nothing here opens a connection; transports do. Files are read on a thread of {@code TlsContexts}, which does the arithmetic of handshakes too.
+ * <p>This package opens no connections. Transports do that.
  */
 @NullMarked
 package io.daybook.base.tls;
