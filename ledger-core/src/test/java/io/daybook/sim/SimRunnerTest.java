@@ -26,7 +26,7 @@ final class SimRunnerTest {
     private static final Consumer<SimWorld> UNLUCKY = world -> {
         SimLoop loop = world.node("n1").loop("loop-0");
         loop.schedule(1_000, () -> {
-            world.node("n1").probe().reached(Mark.TIMER);
+            world.mark(Mark.TIMER);
             if (world.seed() % 10 == 3) {
                 throw new IllegalStateException("an unlucky seed");
             }

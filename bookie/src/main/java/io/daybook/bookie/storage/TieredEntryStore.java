@@ -167,18 +167,6 @@ public final class TieredEntryStore implements EntryStore {
         return opened;
     }
 
-    /** Opens the store without exporting its metrics. */
-    public static Promise<TieredEntryStore> open(
-            StorageConfig config,
-            Disk disk,
-            StoreLoops loops,
-            EntryIndex index,
-            ByteBufAllocator buffers,
-            Consumer<BookieException.Stopped> onFailure,
-            Loop caller) {
-        return open(config, disk, loops, index, buffers, onFailure, caller, new Metrics());
-    }
-
     private static CompletionStage<Void> bringUpToDate(EntryIndex index, EntryLog entryLog) {
         return index.outdated()
                 ? publishNewFiles(index, entryLog)

@@ -4,6 +4,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.DurableLog.Kind;
@@ -107,7 +108,7 @@ public final class Salvage implements AutoCloseable {
                 index,
                 Buffers.POOL,
                 failure -> listener.onWarning(String.valueOf(failure.getMessage())),
-                from.loop()));
+                from.loop(), new Metrics()));
         replay = from.await(() -> from.loop().completed(store.replay(from.loop())));
     }
 

@@ -20,7 +20,7 @@ public interface Scenario {
         return "ledger";
     }
 
-    /** The marks of a {@code Probe} that a long series must reach; a branch no schedule takes is a branch no schedule tests. */
+    /** Returns the coverage marks that a long series of runs must reach. */
     default Set<? extends Enum<?>> marks() {
         return Set.of();
     }

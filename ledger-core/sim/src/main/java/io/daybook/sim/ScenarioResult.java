@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param traceHash equal for equal runs
  * @param virtualNanos how long the run was in virtual time
- * @param reached how often each mark of a Probe was reached
+ * @param reached how often each coverage mark was reached
  * @param failure the violation that ended the run, or null if all checks held
  * @param decisions of a failed run: the unusual things that were drawn and happened, in their order
  * @param options of a failed run, in clear text

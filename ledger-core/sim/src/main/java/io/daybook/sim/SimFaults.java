@@ -37,7 +37,7 @@ public final class SimFaults {
     public int metaDoubleWatch;
     /** A session expires, per request. */
     public int metaExpiry;
-    /** {@code Probe.decision} takes a rare choice. */
+    /** Has no effect. It is still drawn, because removing the draw would change the schedule of every recorded seed. */
     public int rareDecision;
 
     /** Nothing goes wrong by itself. */

@@ -22,7 +22,6 @@ public final class SimNode {
     private final int slowness;
     private final SimClock clock;
     private final SimRandom random;
-    private final SimProbe probe;
     private final SimDisk disk;
     private final SimEntropy entropy;
 
@@ -52,7 +51,6 @@ public final class SimNode {
             }
         }
         this.entropy = new SimEntropy(random.split("entropy"));
-        this.probe = new SimProbe(world, random.split("probe"));
         this.disk = new SimDisk(world, name, random.split("disk"));
         this.life = new SimLife(this, 0);
         this.host = new SimHost(this, life, random.nextLong());
@@ -93,10 +91,6 @@ public final class SimNode {
 
     public SimEntropy entropy() {
         return entropy;
-    }
-
-    public SimProbe probe() {
-        return probe;
     }
 
     public SimDisk disk() {

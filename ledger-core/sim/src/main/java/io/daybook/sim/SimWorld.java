@@ -282,7 +282,7 @@ public final class SimWorld {
         trace.add(now, actor, what, first, second);
     }
 
-    /** How often each {@code Probe} mark was reached, by its {@link ScenarioResult#name}. */
+    /** Returns how often each coverage mark was reached, by its {@link ScenarioResult#name}. */
     public Map<String, Long> reached() {
         Map<String, Long> counts = new LinkedHashMap<>();
         reached.forEach((mark, times) -> counts.put(ScenarioResult.name(mark), times[0]));
