@@ -108,7 +108,8 @@ public final class Salvage implements AutoCloseable {
                 index,
                 Buffers.POOL,
                 failure -> listener.onWarning(String.valueOf(failure.getMessage())),
-                from.loop(), new Metrics()));
+                from.loop(),
+                new Metrics()));
         replay = from.await(() -> from.loop().completed(store.replay(from.loop())));
     }
 

@@ -9,7 +9,7 @@ class AlignedMemoryTest {
     private static final int HUGE_PAGE = 2 << 20;
 
     @Test
-    void littleMemoryStartsAtAPage() {
+    void smallBuffersArePageAligned() {
         ByteBuffer memory = AlignedMemory.allocate(5000);
 
         assertThat(memory.capacity()).isEqualTo(8192);
@@ -17,7 +17,7 @@ class AlignedMemoryTest {
     }
 
     @Test
-    void whatIsWrittenInLargePiecesFitsOntoHugePages() {
+    void largeBuffersAreAlignedToHugePages() {
         for (int size : new int[] {512 << 10, HUGE_PAGE, HUGE_PAGE + 1}) {
             ByteBuffer memory = AlignedMemory.allocate(size);
 

@@ -15,14 +15,14 @@ final class DirectoriesTest {
     Path folder;
 
     @Test
-    void makesWhatIsMissingAndLeavesWhatIsThere() throws IOException {
+    void createsMissingDirectoriesAndKeepsExistingOnes() throws IOException {
         Path made = Directories.make(folder.resolve("a/b/c"));
 
         assertThat(made).isDirectory().isEqualTo(Directories.make(made));
     }
 
     @Test
-    void takesALinkToADirectoryForOne() throws IOException {
+    void acceptsALinkToADirectory() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
 
         Directories.make(link);
@@ -33,7 +33,7 @@ final class DirectoriesTest {
     }
 
     @Test
-    void saysWhereALinkLeadsThatLeadsNowhere() throws IOException {
+    void reportsTheTargetOfADanglingLink() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), folder.resolve("unmounted"));
 
         assertThatThrownBy(() -> Directories.make(link.resolve("below")))

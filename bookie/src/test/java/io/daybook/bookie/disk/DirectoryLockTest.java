@@ -20,7 +20,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void makesDirectoriesForTheOwnerOnly() throws Exception {
+    void createsDirectoriesWithOwnerOnlyPermissions() throws Exception {
         try (var lock = DirectoryLock.acquire(layout("j", "deep/d"))) {
             assertThat(lock).isNotNull();
             for (String directory : new String[] {"j", "deep", "deep/d"}) {
@@ -53,7 +53,7 @@ class DirectoryLockTest {
         }
     }
 
-    /** Tries to take a directory in a process of its own; its exit status is 0 if it got it. */
+    /** Tries to lock a directory from a separate process, and exits with status 0 if it succeeds. */
     public static final class Other {
         public static void main(String[] words) {
             DirectoryLock.acquire(Path.of(words[0]), "bookie").close();
@@ -61,7 +61,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void aRefusedTakeLeavesTheFirstLockAsItWas() throws Exception {
+    void aFailedAttemptLeavesTheExistingLockIntact() throws Exception {
         try (var held = DirectoryLock.acquire(layout("j", "d"))) {
             Files.createSymbolicLink(folder.resolve("linked"), folder.resolve("d"));
             for (String way : List.of("d", "linked")) {
@@ -93,7 +93,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void canBeTakenAgainOnceClosed() {
+    void canBeAcquiredAgainAfterClose() {
         DirectoryLock.acquire(layout("j", "d")).close();
 
         try (var again = DirectoryLock.acquire(layout("j", "d"))) {

@@ -37,7 +37,7 @@ class DiskWatchTest {
     }
 
     @Test
-    void saysNothingWhileThereIsRoom() {
+    void reportsNothingWhileThereIsEnoughSpace() {
         DiskWatch watch = start();
         world.runFor(Duration.ofMinutes(1));
 
@@ -57,7 +57,7 @@ class DiskWatchTest {
     }
 
     @Test
-    void staysReadOnlyUntilThereIsMoreRoom() {
+    void staysReadOnlyUntilTheUpperThresholdIsReached() {
         DiskWatch watch = start();
 
         free(99);
@@ -72,7 +72,7 @@ class DiskWatchTest {
     }
 
     @Test
-    void looksNoMoreOnceClosed() {
+    void stopsCheckingAfterClose() {
         DiskWatch watch = start();
         node.loop("watch").execute(watch::close);
         world.runFor(Duration.ofSeconds(1));

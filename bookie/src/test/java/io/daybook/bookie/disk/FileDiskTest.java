@@ -40,10 +40,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The real disk, asked from a loop that may block and from one that may not. */
+/** Tests the real disk, both from a loop that may block and from one that may not. */
 class FileDiskTest {
 
-    /** Lists a folder and gives each file in it a name without other letters than ASCII's. */
+    /** Lists a directory, and renames each file in it to an ASCII-only name. */
     public static final class Renames {
         public static void main(String[] words) {
             Path folder = Path.of(words[0]);
@@ -61,10 +61,10 @@ class FileDiskTest {
         }
     }
 
-    /** The device is a disk that is always full. */
+    /** Uses /dev/full, on which every write fails for lack of space. */
     @Test
     @EnabledOnOs(OS.LINUX)
-    void saysThatTheDiskIsFull() {
+    void reportsAFullDisk() {
         try (ThreadLoop loop = ThreadLoop.start("main", SystemClock.INSTANCE)) {
             FileDisk disk = new FileDisk(List.of(loop));
             CompletableFuture<Void> written = new CompletableFuture<>();
@@ -78,7 +78,7 @@ class FileDiskTest {
     }
 
     @Test
-    void whoWritesWaitsForADescriptor() {
+    void openingForWritingWaitsForAFileDescriptor() {
         SimWorld world = new SimWorld(1);
         SimLoop loop = world.node("b1").loop("flush");
         AtomicInteger attempts = new AtomicInteger();
@@ -97,9 +97,12 @@ class FileDiskTest {
         assertThat(opened).isCompletedWithValue("opened");
     }
 
-    /** The file system keeps bytes; Java would show each byte of such a name as a question mark, and find no file by that name. */
+    /**
+     * File names are bytes on disk. Java would decode each byte of such a name as a question mark, and then not find
+     * the file.
+     */
     @Test
-    void findsFilesWhoseNamesTheCharacterSetOfTheProcessLacks(@TempDir Path folder) throws Exception {
+    void findsFilesWhoseNamesTheDefaultCharsetCannotEncode(@TempDir Path folder) throws Exception {
         Path files = Files.createDirectory(folder.resolve("files"));
         Files.createFile(files.resolve("entries-۰۰۰۰۰۰۰۰۰۰۴۲.log"));
         ProcessBuilder other = new ProcessBuilder(
@@ -180,7 +183,7 @@ class FileDiskTest {
         }
 
         @Test
-        void needsLoopsThatMay() {
+        void needsBlockingLoopsToDelegateTo() {
             var alone = new FileDisk(List.of());
 
             assertThatThrownBy(() -> alone.list(folder, loop)).isInstanceOf(IllegalStateException.class);
@@ -189,7 +192,7 @@ class FileDiskTest {
     }
 
     @Nested
-    class Directly {
+    class WithDirectIo {
         @TempDir
         Path folder;
 
@@ -212,7 +215,7 @@ class FileDiskTest {
         }
 
         @Test
-        void growsInManyStepsWithTheMemoryOfOne() {
+        void reusesItsBufferWhenPreallocatingInManySteps() {
             DiskFile file = ask(owner, () -> disk.create(folder.resolve("f"), Access.DIRECT, owner));
             long before = DirectMemory.used();
             for (int step = 1; step <= 32; step++) {
@@ -249,7 +252,7 @@ class FileDiskTest {
         }
 
         @Test
-        void preallocatesZerosWithoutTouchingWhatIsThere() throws Exception {
+        void preallocatesZerosWithoutChangingExistingData() throws Exception {
             DiskFile file = ask(owner, () -> disk.create(folder.resolve("f"), Access.DIRECT, owner));
             ByteBuf first = alignedBlocks(8192, 3);
             byte[] expected = new byte[4 << 20];
@@ -284,7 +287,7 @@ class FileDiskTest {
         owner.close();
     }
 
-    /** Asks on the loop, and waits. */
+    /** Starts an operation on the loop, and waits for its result. */
     private static <T> T ask(Loop loop, Supplier<? extends CompletionStage<T>> question) {
         var answer = new CompletableFuture<T>();
         loop.execute(() -> question.get().whenComplete((value, failure) -> {
@@ -311,7 +314,7 @@ class FileDiskTest {
         throw (E) thrown;
     }
 
-    /** A loop that says it must not block. */
+    /** A loop that reports that it must not block. */
     private record NoBlocking(Loop loop) implements Loop {
         @Override
         public String name() {

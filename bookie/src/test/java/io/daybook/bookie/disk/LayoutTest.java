@@ -20,7 +20,7 @@ class LayoutTest {
     }
 
     @Test
-    void readsTheNumberBackAndOnlyFromNamesItGave() {
+    void parsesOnlyCanonicalJournalNames() {
         assertThat(Layout.journalNumber("journal-0000000007.log")).isEqualTo(7);
         assertThat(Layout.journalNumber("journal-12345678901.log")).isEqualTo(12_345_678_901L);
         for (String other : new String[] {
@@ -39,7 +39,7 @@ class LayoutTest {
     }
 
     @Test
-    void readsTheNumberOfAnEntryLogInTheDigitsOfEveryLanguage() {
+    void parsesEntryLogNumbersWithNonAsciiDigits() {
         assertThat(Layout.entryLogName(7)).isEqualTo("entries-000000000007.log");
         assertThat(Layout.entryLogNumber("entries-000000000007.log")).isEqualTo(7);
         assertThat(Layout.entryLogNumber("entries-1234567890123.log")).isEqualTo(1_234_567_890_123L);
@@ -61,7 +61,7 @@ class LayoutTest {
     }
 
     @Test
-    void keepsCookieAndIdentityWhereStockKeepsTheCookie() {
+    void storesCookieAndIdentityInBookKeepersCookieDirectory() {
         assertThat(Layout.cookie(journal)).isEqualTo(Path.of("/a/journal/current/VERSION"));
         assertThat(Layout.identity(journal)).isEqualTo(Path.of("/a/journal/current/IDENTITY"));
     }

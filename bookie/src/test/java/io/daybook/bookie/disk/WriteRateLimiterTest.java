@@ -6,9 +6,9 @@ import org.junit.jupiter.api.Test;
 
 final class WriteRateLimiterTest {
     @Test
-    void aPlanIsKeptInEqualPieces() {
-        WriteRateLimiter rate =
-                new WriteRateLimiter(1_000, 4_000_000_000L, 160 << 20); // 40 MiB/s, of which 205 KiB are due in 5 ms
+    void spreadsAWriteOverEqualPieces() {
+        // This is 40 MiB/s, or 205 KiB in 5 ms.
+        WriteRateLimiter rate = new WriteRateLimiter(1_000, 4_000_000_000L, 160 << 20);
 
         assertThat(rate.pieceBytes()).isEqualTo(128 << 10);
         assertThat(rate.pauseNanos(1_000, 128 << 10)).isEqualTo(3_125_000);
@@ -17,7 +17,7 @@ final class WriteRateLimiterTest {
     }
 
     @Test
-    void whatIsDueAtOnceIsWrittenInLargePiecesWithoutPauses() {
+    void anUrgentWriteUsesLargePiecesWithoutPauses() {
         WriteRateLimiter rate = new WriteRateLimiter(1_000, 0, 52 << 20);
 
         assertThat(rate.pieceBytes()).isEqualTo(WriteRateLimiter.PIECE_BYTES_MAX);
@@ -25,7 +25,7 @@ final class WriteRateLimiterTest {
     }
 
     @Test
-    void littleInALongTimeEndsSoonNevertheless() {
+    void aSmallWriteFinishesEarlyDespiteALongTargetDuration() {
         WriteRateLimiter rate = new WriteRateLimiter(1_000, 15_000_000_000L, 100_000);
 
         assertThat(rate.pieceBytes()).isEqualTo(64 << 10);

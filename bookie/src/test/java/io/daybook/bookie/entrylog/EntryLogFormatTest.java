@@ -33,7 +33,7 @@ final class EntryLogFormatTest {
     private final SimNode node = world.node("b1");
     private final Loop loop = node.loop("flush");
 
-    /** Ledger 7 with a fence and entries 0 and 2, in file 5. */
+    /** Writes file 5, which holds ledger 7 with a fence and the entries 0 and 2. */
     private EntryLogWriter.Finished write() {
         world.await(node.disk().createDirectories(FILE.getParent(), loop));
         EntryLogWriter writer = world.await(EntryLogWriter.create(node.disk(), FILE, 5, new AlignedBuffer(4096), loop));
@@ -49,8 +49,9 @@ final class EntryLogFormatTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 100_001}) // the second one is longer than what is read at a time
-    void anEntryIsStillThereWhenItsFileIsCutInTheLastZeros(int bytes) {
+    // The second size exceeds the scan's read size.
+    @ValueSource(ints = {1, 100_001})
+    void anEntrySurvivesTruncationOfThePadding(int bytes) {
         world.await(node.disk().createDirectories(FILE.getParent(), loop));
         EntryLogWriter writer = world.await(EntryLogWriter.create(node.disk(), FILE, 5, new AlignedBuffer(4096), loop));
         writer.add(7, 0, Unpooled.wrappedBuffer(new byte[bytes]), 0, bytes);
@@ -81,8 +82,9 @@ final class EntryLogFormatTest {
         FileContents contents = disk.await(loop -> EntryLogFile.contents(disk, FILE, 5, null, loop));
 
         assertThat(contents.runs()).hasSizeGreaterThanOrEqualTo(2_000);
+        // Allocating a buffer for each block would use twice as much.
         assertThat(threads.getThreadAllocatedBytes(Thread.currentThread().getId()) - before)
-                .isLessThan(64L << 20); // a new buffer for each block would be twice as much
+                .isLessThan(64L << 20);
     }
 
     /** The worked example of docs/formats/entry-log.md. */
@@ -111,7 +113,7 @@ final class EntryLogFormatTest {
     }
 
     @Test
-    void tellsTheSameFromTheFooterAndFromTheRecords() {
+    void theFooterAndAScanYieldTheSameContents() {
         EntryLogWriter.Finished finished = write();
 
         FileContents fromFooter = contents(finished.listing());
@@ -121,7 +123,8 @@ final class EntryLogFormatTest {
         assertThat(fromFooter).isEqualTo(finished.contents());
         assertThat(fromRecords).isEqualTo(finished.contents());
         assertThat(contents(null).runs()).isEqualTo(finished.contents().runs());
-        assertThat(contents(null).complete()).isFalse(); // nobody knows where the data should end
+        // Without footer and manifest, the end of the data is unknown.
+        assertThat(contents(null).complete()).isFalse();
     }
 
     @Test
@@ -135,12 +138,13 @@ final class EntryLogFormatTest {
             FileContents read = world.await(EntryLogFile.contents(node.disk(), cut, 5, finished.listing(), loop));
             boolean dataIsThere = length >= finished.listing().footerOffset();
             assertThat(read.complete()).as("%d bytes", length).isEqualTo(dataIsThere);
-            assertThat(read.runs()).as("%d bytes", length).hasSize(length >= 121 ? 1 : 0); // but for padding
+            // Only the padding may be missing.
+            assertThat(read.runs()).as("%d bytes", length).hasSize(length >= 121 ? 1 : 0);
         }
     }
 
     @Test
-    void findsTheBlocksBehindADamagedOne() {
+    void findsTheBlocksAfterADamagedOne() {
         world.await(node.disk().createDirectories(FILE.getParent(), loop));
         EntryLogWriter writer = world.await(EntryLogWriter.create(node.disk(), FILE, 5, new AlignedBuffer(4096), loop));
         for (int i = 0; i < 40; i++) {
@@ -152,8 +156,10 @@ final class EntryLogFormatTest {
         EntryLogWriter.Finished finished = world.await(writer.finish());
         List<EntryRun> runs = finished.contents().runs();
         node.disk().rot(FILE, finished.listing().footerOffset() + 60);
-        node.disk().rot(FILE, runs.get(3).blockOffset() + 3); // a header: the search finds the next
-        node.disk().rot(FILE, runs.get(8).blockOffset() + 4000); // a body
+        // Damage a block header, so that the scan has to search for the next one.
+        node.disk().rot(FILE, runs.get(3).blockOffset() + 3);
+        // Damage a block body.
+        node.disk().rot(FILE, runs.get(8).blockOffset() + 4000);
 
         FileContents read = contents(finished.listing());
 
@@ -161,9 +167,12 @@ final class EntryLogFormatTest {
         assertThat(read.runs()).hasSize(runs.size() - 2).doesNotContain(runs.get(3), runs.get(8));
     }
 
-    /** Once, no write was asked for unless a block ended exactly with a record, and the buffer grew to the size of the file. */
+    /**
+     * The writer must request writes even if no block ends exactly at a record boundary. Otherwise its buffer would
+     * grow to the size of the file.
+     */
     @Test
-    void writesAsItGoesWhateverTheSizeOfTheEntries() {
+    void writesIncrementallyForAnyEntrySize() {
         world.await(node.disk().createDirectories(FILE.getParent(), loop));
         for (int size : new int[] {1, 100, 1024, 60_000, 65_500, 65_516, 65_517, 70_000}) {
             Path path = Path.of("/data/of" + size);
@@ -220,7 +229,7 @@ final class EntryLogFormatTest {
     }
 
     @Test
-    void aManifestComesBackAndNoFlippedBitDoes() {
+    void aManifestRoundTripsAndDetectsEveryFlippedBit() {
         Manifest manifest =
                 new Manifest(3, 9, true, 4, List.of(new ListedFile(2, 4096, 100), new ListedFile(8, 8192, 4000)));
         ByteBuf bytes = manifest.encode();
@@ -239,7 +248,7 @@ final class EntryLogFormatTest {
     }
 
     @Property(tries = 200)
-    void idsComeBack(@ForAll @Size(min = 1, max = 100) List<@LongRange(min = 0) Long> some) {
+    void entryIdsRoundTrip(@ForAll @Size(min = 1, max = 100) List<@LongRange(min = 0) Long> some) {
         long[] ids = new TreeSet<>(some).stream().mapToLong(Long::longValue).toArray();
         EntryIds packed = EntryIds.of(ids, ids.length);
         ByteBuf bytes = Unpooled.buffer();
@@ -258,7 +267,7 @@ final class EntryLogFormatTest {
     }
 
     @Test
-    void cutOffNumbersAreMalformed() {
+    void truncatedVarintsAreMalformed() {
         assertThatThrownBy(() -> Varint.read(Unpooled.wrappedBuffer(new byte[] {(byte) 0x80})))
                 .isInstanceOf(MalformedLogException.class);
         assertThatThrownBy(() -> EntryIds.readFrom(Unpooled.wrappedBuffer(new byte[] {5, 0})))

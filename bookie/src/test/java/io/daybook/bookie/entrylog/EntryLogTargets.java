@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** A file of an entry log, the manifest, and the rows' parts that are encoded alike, under fuzz. */
+/** Fuzz targets for entry log files, the manifest, and the encodings that they share with index rows. */
 public final class EntryLogTargets {
     private static final Path FILE = Path.of("/data/f");
     private static final int NUMBER = 5;
@@ -38,7 +38,7 @@ public final class EntryLogTargets {
                         }));
     }
 
-    /** Ledger 7 with a fence and entries of which one is missing, ledger 9 with one. */
+    /** Returns a file with ledger 7, which has a fence and a gap in its entries, and ledger 9, which has one entry. */
     private static byte[] file() {
         SimWorld world = new SimWorld(1);
         SimNode node = world.node("b1");
@@ -56,7 +56,7 @@ public final class EntryLogTargets {
         return node.disk().content(FILE);
     }
 
-    /** So many small blocks, without a footer. */
+    /** Returns a file with {@code count} small blocks and no footer. */
     static byte[] manyBlocks(int count) {
         byte[] file = file();
         int length = EntryLogFormat.blockLengthOf(ByteBuffer.wrap(file).getInt(12));
@@ -89,7 +89,9 @@ public final class EntryLogTargets {
         }
     }
 
-    /** The checksums of blocks, one after the other, and of the trailer; blocks know their place. */
+    /**
+     * Recomputes the position fields and checksums of all blocks and of the trailer, so that mutations get past them.
+     */
     private static byte[] seal(byte[] file) {
         ByteBuffer bytes = ByteBuffer.wrap(file);
         int trailer = file.length - EntryLogFormat.TRAILER_BYTES;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What every index must do, whoever keeps its rows. */
+/** The tests that the index must pass with every implementation of its row store. */
 abstract class EntryIndexContract {
     private EntryIndex index;
 
@@ -34,7 +34,7 @@ abstract class EntryIndexContract {
         index.close();
     }
 
-    /** The run that counts for an entry. */
+    /** Returns the run that holds the current copy of an entry. */
     private @Nullable EntryRun found(long ledger, long entry) {
         ReadRange range = index.find(ledger, entry, entry, 0);
         return range == null ? null : range.runs().get(0);
@@ -66,7 +66,7 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    void findsTheRunOfAnEntryAndNoneInItsHoles() {
+    void findsTheRunOfAnEntryAndNoneInItsGaps() {
         EntryRun run = run(7, 1, 0, 2, 4, 9);
         index.publish(contents(1, run, run(8, 1, 1000, 3)));
 
@@ -91,7 +91,7 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    void preferTheNewestFileWhereRunsOverlap() {
+    void prefersTheNewestFileWhereRunsOverlap() {
         index.publish(contents(1, run(7, 1, 0, 0, 1, 2, 3, 4, 5, 6, 7)));
         index.publish(contents(2, run(7, 2, 0, 3)));
         index.publish(contents(3, run(7, 3, 0, 2, 5)));
@@ -106,7 +106,7 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    void stretchesOverNeighbouringBlocksUpToTheBytes() {
+    void extendsARangeOverAdjacentBlocksUpToTheSizeLimit() {
         index.publish(
                 contents(1, run(7, 1, 0, 0, 1), run(7, 1, 1000, 2, 3), run(7, 1, 2000, 4, 5), run(7, 1, 9000, 6)));
 
@@ -118,7 +118,7 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    void stretchesUpToTheNextEntryOfANewerRunWithHoles() {
+    void extendsARangeUpToTheNextEntryOfANewerRunWithGaps() {
         index.publish(
                 contents(1, run(7, 1, 0, 1, 2), run(7, 1, 1000, 3, 4), run(7, 1, 2000, 5, 6), run(7, 1, 3000, 7, 8)));
         index.publish(contents(2, run(7, 2, 0, 0, 6, 20)));
@@ -132,7 +132,7 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    void joinsNotesAndKeepsFences() {
+    void mergesNotesAndKeepsFences() {
         index.publish(new FileContents(1, true, List.of(LedgerNote.fence(7)), List.of()));
         index.publish(new FileContents(2, true, List.of(LedgerNote.key(7, new byte[] {1})), List.of()));
 
@@ -141,7 +141,7 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    void forgetsALedgerButNotWhatTheSameFileSaysAfterwards() {
+    void deletesALedgerButKeepsLaterDataFromTheSameFile() {
         index.publish(contents(1, run(7, 1, 0, 0, 1), run(8, 1, 1000, 0)));
         index.publish(new FileContents(2, true, List.of(LedgerNote.forget(7).withIds(5, 4)), List.of(run(7, 2, 0, 5))));
         index.publish(new FileContents(3, true, List.of(LedgerNote.forget(8)), List.of()));
@@ -154,7 +154,7 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    void tellsThatAFileIsNotCompletelyKnown() {
+    void reportsAnIncompleteFile() {
         index.publish(contents(1, run(7, 1, 0, 0)));
         index.publish(FileContents.lost(2));
 
@@ -166,9 +166,9 @@ abstract class EntryIndexContract {
         assertThat(found(7, 0)).isNull();
     }
 
-    /** Random runs with many overlaps, against a map from entry to file. */
+    /** Compares the index with a map from entry to file, using random runs with many overlaps. */
     @Test
-    void agreesWithAMapWhateverOverlaps() {
+    void agreesWithAMapForAnyOverlaps() {
         agreesWithAMap(0, 12);
     }
 

@@ -9,7 +9,7 @@ import io.daybook.fuzz.Target;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rows of an index under fuzz: the first byte of an input says which of them the others replace. */
+/** Fuzz targets for index rows. The first byte of an input selects the row that the remaining bytes replace. */
 public final class IndexTargets {
     private static final int LEDGER = 7;
 

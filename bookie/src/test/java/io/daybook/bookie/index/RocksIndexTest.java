@@ -33,7 +33,7 @@ final class RocksIndexTest extends EntryIndexContract {
     }
 
     @Test
-    void keepsWhatWasPublishedThroughAnOrderlyClose() {
+    void keepsPublishedFilesAcrossAGracefulClose() {
         Path own = folder.resolve("own");
         try (EntryIndex index = EntryIndex.rocks(own, MEMORY, 256)) {
             index.publish(contents(1, run(7, 1, 0, 0, 1)));
@@ -44,11 +44,11 @@ final class RocksIndexTest extends EntryIndexContract {
         }
     }
 
-    /** Takes seconds; many minutes if each look-up passes over the removed rows of the other ledgers. */
+    /** This takes seconds, but would take many minutes if each lookup scanned the deleted rows of other ledgers. */
     @Test
     @Timeout(60)
     @Tag("benchmark")
-    void deletedLedgersSlowNoLookUpDown() {
+    void deletedLedgersDoNotSlowDownLookups() {
         int deleted = 100_000;
         try (EntryIndex index = EntryIndex.rocks(folder.resolve("own"), DataSize.mebibytes(256), 256)) {
             index.publish(contents(
@@ -70,27 +70,32 @@ final class RocksIndexTest extends EntryIndexContract {
     }
 
     @Test
-    void aFullDiskIsNoDamage() throws IOException {
+    void aFullDiskIsNotTreatedAsDamage() throws IOException {
         Path own = folder.resolve("own");
         try (EntryIndex index = EntryIndex.rocks(own, MEMORY, 256)) {
             index.publish(contents(1, run(7, 1, 0, 0, 1)));
         }
         Files.delete(own.resolve("IDENTITY"));
-        Path next = Files.createSymbolicLink(own.resolve("000000.dbtmp"), Path.of("/dev/full")); // becomes the IDENTITY
+        // RocksDB writes this temporary file and renames it to IDENTITY.
+        Path next = Files.createSymbolicLink(own.resolve("000000.dbtmp"), Path.of("/dev/full"));
 
         assertThatThrownBy(() -> EntryIndex.rocks(own, MEMORY, 256))
                 .isInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining(own.toString());
 
-        Files.deleteIfExists(next); // perhaps RocksDB has already
+        // RocksDB may have deleted it already.
+        Files.deleteIfExists(next);
         try (EntryIndex index = EntryIndex.rocks(own, MEMORY, 256)) {
             assertThat(index.files()).containsExactly(1);
         }
     }
 
-    /** Whatever is wrong with its files, an index is either right as far as it knows files, or says that it is damaged, or starts empty. */
+    /**
+     * With any damage to its files, an index must return correct results for the files that it covers, report the
+     * damage, or start empty.
+     */
     @Test
-    void neverAnswersWronglyFromDamagedFiles() throws IOException {
+    void neverReturnsWrongResultsFromDamagedFiles() throws IOException {
         Path good = folder.resolve("good");
         try (EntryIndex index = EntryIndex.rocks(good, MEMORY, 256)) {
             for (int file = 1; file <= 20; file++) {
@@ -101,14 +106,14 @@ final class RocksIndexTest extends EntryIndexContract {
         int damaged = 0;
         for (int round = 0; round < 40; round++) {
             Path copy = folder.resolve("copy" + round);
-            copyFolder(good, copy);
+            copyDirectory(good, copy);
             damage(copy, random, round % 3);
             damaged += check(copy);
         }
         assertThat(damaged).isPositive();
     }
 
-    /** 1 if the damage was noticed. */
+    /** Checks a damaged copy of the index. Returns 1 if the damage was detected, and otherwise 0. */
     private static int check(Path copy) {
         try (EntryIndex index = EntryIndex.rocks(copy, MEMORY, 256)) {
             long[] files = index.files();
@@ -123,7 +128,8 @@ final class RocksIndexTest extends EntryIndexContract {
             return files.length == 20 ? 0 : 1;
         } catch (BookieException.Damaged noticed) {
             try (EntryIndex index = EntryIndex.rocks(copy, MEMORY, 256)) {
-                assertThat(index.files()).isEmpty(); // the next start makes it anew
+                // The next start rebuilds the index.
+                assertThat(index.files()).isEmpty();
             }
             return 1;
         }
@@ -148,7 +154,7 @@ final class RocksIndexTest extends EntryIndexContract {
         }
     }
 
-    private static void copyFolder(Path from, Path to) throws IOException {
+    private static void copyDirectory(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         try (Stream<Path> files = Files.list(from)) {
             for (Path file : files.toList()) {

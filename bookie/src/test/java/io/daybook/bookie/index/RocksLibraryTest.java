@@ -18,7 +18,7 @@ final class RocksLibraryTest {
     @TempDir
     private Path folder;
 
-    /** Has an index open until it is killed. */
+    /** A process that keeps an index open until it is killed. */
     public static final class Holder {
         public static void main(String[] words) throws InterruptedException {
             try (EntryIndex index = EntryIndex.rocks(Path.of(words[0]), DataSize.mebibytes(8), 256)) {
@@ -32,7 +32,8 @@ final class RocksLibraryTest {
     void aKilledProcessLeavesNoLibraryBehind() throws Exception {
         Path temporary = Files.createDirectories(folder.resolve("temporary"));
         Process first = start(temporary, "first");
-        Process second = start(temporary, "second"); // at the same time
+        // The two processes run concurrently.
+        Process second = start(temporary, "second");
         for (Process holder : List.of(first, second)) {
             assertThat(holder.inputReader().readLine()).isEqualTo("open with 0");
         }

@@ -7,16 +7,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** An index whose disk is full at times. */
+/** Creates indexes that simulate a temporarily full disk. */
 public final class ScarceIndex {
     private ScarceIndex() {}
 
-    /** On the heap; takes no changes while {@code full} is set. */
+    /** Returns an in-memory index that rejects writes while {@code full} is set. */
     public static EntryIndex open(AtomicBoolean full) {
         return open(full::get);
     }
 
-    /** On the heap; takes no changes while {@code full} says so. */
+    /** Returns an in-memory index that rejects writes while {@code full} returns true. */
     public static EntryIndex open(BooleanSupplier full) {
         HeapRows rows = new HeapRows();
         return new EntryIndex(new Rows() {

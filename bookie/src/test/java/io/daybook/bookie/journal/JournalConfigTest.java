@@ -51,7 +51,7 @@ class JournalConfigTest {
     }
 
     @Test
-    void takesSeveralDirectoriesButADirectoryWithACommaInItsNameForOne(@TempDir Path folder) throws IOException {
+    void splitsDirectoriesAtCommasUnlessTheWholeNameExists(@TempDir Path folder) throws IOException {
         String text = folder.resolve("a,b").toString();
         ConfigTree tree = tree("directory", text);
 

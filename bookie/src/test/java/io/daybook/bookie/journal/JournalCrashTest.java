@@ -7,11 +7,14 @@ import io.daybook.sim.SimDisk.CrashOutcome;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Power failures at every step of a journal's life, with every kind of remainder. */
+/** Injects a power failure at every step of a journal's life cycle, with every possible outcome for unsynced data. */
 class JournalCrashTest {
-    private static final int STEPS = 700; // enough for opening, several files, checkpoints and recycling
+    // Enough steps to open the journal, fill several files, checkpoint and recycle.
+    private static final int STEPS = 700;
 
-    /** Appends to two ledgers from two loops with checkpoints in between, up to a power failure after {@code steps}. */
+    /**
+     * Appends to two ledgers from two loops, with checkpoints in between, until the power fails after {@code steps}.
+     */
     private static void live(JournalNode bookie, int steps, CrashOutcome outcome, int firstEntry) {
         bookie.start();
         int entry = firstEntry;
@@ -30,7 +33,7 @@ class JournalCrashTest {
         bookie.powerFailure();
     }
 
-    private static void dieTwice(long seed, int first, int second, CrashOutcome outcome) {
+    private static void crashTwice(long seed, int first, int second, CrashOutcome outcome) {
         var bookie = new JournalNode(seed, JournalNode.small());
 
         live(bookie, first, outcome, 0);
@@ -55,7 +58,7 @@ class JournalCrashTest {
     void losesNothingAcknowledgedWhereverThePowerFails() {
         CrashOutcome[] outcomes = CrashOutcome.values();
         for (int step = 1; step <= STEPS; step++) {
-            dieTwice(step, step, (step * 37) % STEPS + 1, outcomes[step % outcomes.length]);
+            crashTwice(step, step, (step * 37) % STEPS + 1, outcomes[step % outcomes.length]);
         }
     }
 
@@ -65,7 +68,7 @@ class JournalCrashTest {
         for (int seed = 1; seed <= 20; seed++) {
             for (int step = 1; step <= STEPS; step += 2) {
                 for (CrashOutcome outcome : CrashOutcome.values()) {
-                    dieTwice(seed * 1_000L, step, (step * 37 + seed) % STEPS + 1, outcome);
+                    crashTwice(seed * 1_000L, step, (step * 37 + seed) % STEPS + 1, outcome);
                 }
             }
         }

@@ -13,10 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How a journal gets its next file, and the room for it. */
+/** Tests how a journal prepares its next file, including when disk space is low. */
 final class JournalFilesTest {
     @Test
-    void makesTheNextFileReadyInSmallPiecesAsLongAsItIsFarFromNeeded() {
+    void pacesThePreparationOfTheNextFileUntilItIsNeeded() {
         JournalNode node = slowly(2);
 
         long largest = largestGrowth(node, Duration.ofMillis(300));
@@ -25,7 +25,7 @@ final class JournalFilesTest {
     }
 
     @Test
-    void makesTheNextFileReadyAtOnceWhenTheCurrentOneFills() {
+    void preparesTheNextFileAtFullSpeedWhenTheCurrentOneFills() {
         JournalNode node = slowly(2);
         for (int entry = 0; entry < 1_500; entry++) {
             node.append(2, entry);
@@ -36,9 +36,10 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aDiskThatWasFullIsUsedAtOnceWhenThereIsRoomHoweverSlowlyItFilled() {
+    void preparesAFileAtFullSpeedOnceAFullDiskHasSpaceAgain() {
         JournalNode node = slowly(2);
-        node.world.runFor(Duration.ofSeconds(5)); // file 3 is ready
+        // File 3 is ready after this.
+        node.world.runFor(Duration.ofSeconds(5));
         node.node.disk().budget(node.node.disk().usedBytes());
         for (int entry = 0; node.refused.isEmpty(); entry++) {
             node.append(2, entry);
@@ -46,7 +47,8 @@ final class JournalFilesTest {
         }
 
         node.node.disk().budget(Long.MAX_VALUE);
-        node.world.runFor(Duration.ofMillis(1_200)); // it looks for room once in a second
+        // The journal checks for free space once a second.
+        node.world.runFor(Duration.ofMillis(1_200));
         node.append(3, 0);
         node.world.runFor(Duration.ofMillis(100));
 
@@ -54,13 +56,15 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aSpareThatFindsNoRoomHalfWayThroughItsGrowthKeepsItsSize() {
+    void aSpareThatRunsOutOfSpaceWhileGrowingKeepsItsSize() {
         JournalNode small = slowly(6, DataSize.mebibytes(1));
         small.checkpoint();
         small.world.await(small.journal.close(small.caller()));
-        var node = new JournalNode(small, config(DataSize.mebibytes(4))).started(); // two spares have grown, at once
-        goOnSlowly(node, node.journal.writtenPosition().file() + 1);
-        node.world.runFor(Duration.ofMillis(100)); // the third grows
+        // Two spares have been grown at full speed.
+        var node = new JournalNode(small, config(DataSize.mebibytes(4))).started();
+        appendSlowly(node, node.journal.writtenPosition().file() + 1);
+        // The third spare is growing now.
+        node.world.runFor(Duration.ofMillis(100));
 
         node.node.disk().budget(node.node.disk().usedBytes());
         for (int entry = 0; entry < 2_000; entry++) {
@@ -69,11 +73,12 @@ final class JournalFilesTest {
         }
 
         assertThat(node.stops).isEmpty();
-        assertThat(node.acknowledged).contains(new Key(Kind.ENTRY, 2, 1_200)); // 1,024 blocks are the file before
+        // The previous file holds 1,024 blocks.
+        assertThat(node.acknowledged).contains(new Key(Kind.ENTRY, 2, 1_200));
     }
 
     @Test
-    void aJournalThatClosesWhileItMakesAFileReadyLeavesNoneOpen() {
+    void closingDuringPreparationLeavesNoFileOpen() {
         JournalNode node = slowly(2);
 
         node.world.await(node.journal.close(node.caller()));
@@ -85,18 +90,18 @@ final class JournalFilesTest {
                 .allMatch(name -> Layout.journalNumber(name) > 0 || !name.contains("journal-"));
     }
 
-    /** A journal with files of 4 MiB that was written to slowly until it began file {@code number}. */
+    /** Returns a journal with 4 MiB files that was written slowly until it started file {@code number}. */
     private static JournalNode slowly(long number) {
         return slowly(number, DataSize.mebibytes(4));
     }
 
     private static JournalNode slowly(long number, DataSize fileSize) {
         var node = new JournalNode(4, config(fileSize)).started();
-        goOnSlowly(node, number);
+        appendSlowly(node, number);
         return node;
     }
 
-    private static void goOnSlowly(JournalNode node, long number) {
+    private static void appendSlowly(JournalNode node, long number) {
         for (int entry = 0; node.journal.writtenPosition().file() < number; entry++) {
             node.append(number, entry);
             node.world.runFor(Duration.ofMillis(10));
@@ -107,7 +112,7 @@ final class JournalFilesTest {
         return new JournalConfig(JournalNode.DIRECTORY, fileSize, DataSize.kibibytes(64), DataSize.mebibytes(4), true);
     }
 
-    /** By how much the disk's use grows at most in two milliseconds. */
+    /** Returns the largest increase of disk usage within any two milliseconds. */
     private static long largestGrowth(JournalNode node, Duration time) {
         long largest = 0;
         long end = node.world.now() + time.toNanos();
@@ -122,10 +127,11 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aStartOnANearlyFullDiskMakesASmallFile() {
+    void aStartOnANearlyFullDiskCreatesASmallFile() {
         var node = new JournalNode(7, config(DataSize.mebibytes(4))).started();
         node.node.disk().budget(node.node.disk().usedBytes());
-        for (int entry = 0; node.refused.isEmpty(); entry++) { // until no file is ready any more
+        for (int entry = 0; node.refused.isEmpty(); entry++) {
+            // Append until no prepared file is left.
             node.append(1, entry);
             node.world.runUntilIdle();
         }
@@ -140,7 +146,7 @@ final class JournalFilesTest {
     }
 
     @Test
-    void takesLargeEntriesSoonAfterAStartOnADiskThatWasNearlyFull() {
+    void acceptsLargeEntriesSoonAfterAStartOnANearlyFullDisk() {
         var node = new JournalNode(7, config(DataSize.mebibytes(4))).started();
         node.node.disk().budget(node.node.disk().usedBytes());
         for (int entry = 0; node.refused.isEmpty(); entry++) {
@@ -167,23 +173,25 @@ final class JournalFilesTest {
         }
 
         assertThat(outcomes).hasSize(2);
-        assertThat(outcomes.get(0)).isInstanceOf(BookieException.Overloaded.class); // the first file is small
+        // The first file is too small for the entry.
+        assertThat(outcomes.get(0)).isInstanceOf(BookieException.Overloaded.class);
         assertThat(outcomes.get(1)).isNull();
     }
 
     @Test
-    void filesThatAreMadeReadyLeaveMostOfASmallDiskFree() {
+    void preparedFilesLeaveMostOfASmallDiskFree() {
         var node = new JournalNode(8, config(DataSize.mebibytes(64)));
         node.node.disk().budget(128 << 20);
 
         node.started();
-        node.world.runFor(Duration.ofSeconds(5)); // the second file is ready
+        // The second file is ready after this.
+        node.world.runFor(Duration.ofSeconds(5));
 
         assertThat(node.node.disk().usedBytes()).isBetween(50L << 20, 60L << 20);
     }
 
     @Test
-    void keepsNoReleasedFilesWhileRoomIsShort() {
+    void keepsNoReleasedFilesWhileSpaceIsLow() {
         JournalNode node = slowly(6, DataSize.mebibytes(1));
         node.checkpoint();
         node.world.runFor(Duration.ofSeconds(2));
@@ -192,12 +200,13 @@ final class JournalFilesTest {
         node.journal.setLowOnSpace(true);
         node.world.runFor(Duration.ofSeconds(2));
         int kept = files(node);
-        goOnSlowly(node, 9);
+        appendSlowly(node, 9);
         node.checkpoint();
         node.world.runFor(Duration.ofSeconds(2));
 
         assertThat(before).isGreaterThan(5);
-        assertThat(kept).isEqualTo(2); // the current one and the next
+        // Only the current file and the next one remain.
+        assertThat(kept).isEqualTo(2);
         assertThat(files(node)).isEqualTo(2);
     }
 
@@ -208,9 +217,10 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aFileThatCannotBeMadeForWantOfInodesIsWaitedFor() {
+    void retriesCreatingAFileWhenTheDiskIsOutOfInodes() {
         JournalNode node = slowly(2);
-        node.world.runFor(Duration.ofSeconds(5)); // file 3 is ready
+        // File 3 is ready after this.
+        node.world.runFor(Duration.ofSeconds(5));
         node.node.disk().outOfInodes(true);
         for (int entry = 0; node.refused.isEmpty(); entry++) {
             node.append(2, entry);
@@ -227,7 +237,7 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aQuotaThatIsShortMakesFilesSmaller() {
+    void aSmallQuotaLeadsToSmallerFiles() {
         var node = new JournalNode(9, config(DataSize.mebibytes(64)));
         node.node.disk().quota(100 << 20);
 
@@ -235,18 +245,20 @@ final class JournalFilesTest {
         node.world.runFor(Duration.ofSeconds(5));
 
         assertThat(node.stops).isEmpty();
-        assertThat(node.node.disk().usedBytes()).isBetween(96L << 20, 97L << 20); // files of 64 and 32 MiB
+        // The files have 64 and 32 MiB.
+        assertThat(node.node.disk().usedBytes()).isBetween(96L << 20, 97L << 20);
     }
 
     @Test
-    void aNextFileThatFoundTheDiskFullForAMomentIsMadeAgain() {
+    void retriesPreparationAfterTheDiskWasBrieflyFull() {
         JournalNode node = slowly(2);
 
-        node.node.disk().fullForNextWrite(); // which is a piece of file 3
+        // The next write is part of zero-filling file 3.
+        node.node.disk().fullForNextWrite();
         node.world.runFor(Duration.ofSeconds(5));
 
         assertThat(node.stops).isEmpty();
-        goOnSlowly(node, 3);
+        appendSlowly(node, 3);
         assertThat(node.refused).isEmpty();
     }
 }

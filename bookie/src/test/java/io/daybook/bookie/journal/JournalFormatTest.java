@@ -61,7 +61,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void aFileHeadHasTheBytesOfTheDocument() {
+    void aFileHeaderHasTheBytesOfTheDocument() {
         ByteBuffer head = ByteBuffer.allocate(4096);
 
         JournalFormat.putFileHeader(head, JournalFormat.fileHeader(7, 1 << 20, SALT));
@@ -71,7 +71,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void numbersOfFilesThatAreNearHaveDifferentMasks() {
+    void nearbyFileNumbersHaveDifferentMasks() {
         var masks = new TreeSet<Integer>();
         for (int number = 1; number <= 100_000; number++) {
             masks.add(JournalFormat.mask(number, SALT));
@@ -81,7 +81,7 @@ class JournalFormatTest {
     }
 
     @Property(tries = 300)
-    void whatIsPutIsRead(
+    void encodingRoundTrips(
             @ForAll @LongRange(min = 1) long number,
             @ForAll int salt,
             @ForAll @IntRange(max = 20_000) int length,
@@ -117,7 +117,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void lengthsThatMakeNoSenseAreNoGroup() {
+    void rejectsGroupHeadersWithInvalidLengths() {
         int mask = JournalFormat.mask(1, SALT);
         ByteBuffer bytes = ByteBuffer.allocate(4096);
         var at = new JournalPosition(1, 4096);
@@ -148,7 +148,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void aRecordInAnothersPlaceIsNotValid() {
+    void aRecordAtTheWrongPositionIsInvalid() {
         int mask = JournalFormat.mask(1, SALT);
         ByteBuffer bytes = ByteBuffer.allocate(4096);
         JournalFormat.putRecordHeader(bytes, 64, 0, Kind.ENTRY, 3, 1, 1, mask, crc);

@@ -18,12 +18,15 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** The files of a journal in memory, to be damaged and replayed many thousand times: a disk for reading only, answering at once. */
+/**
+ * An in-memory copy of a journal's files, which tests can damage and replay thousands of times. It acts as a read-only
+ * disk whose operations complete synchronously.
+ */
 public final class JournalImage implements Disk {
     public final TreeMap<String, byte[]> files = new TreeMap<>();
     private final QueueLoop loop = new QueueLoop();
 
-    /** What a disk of the simulator holds. */
+    /** Copies the journal files from a simulated disk. */
     static JournalImage of(JournalNode bookie) {
         var image = new JournalImage();
         for (String name : bookie.world.await(bookie.node.disk().list(JournalNode.DIRECTORY, bookie.caller()))) {
@@ -32,7 +35,7 @@ public final class JournalImage implements Disk {
         return image;
     }
 
-    /** Shares no bytes. */
+    /** Returns a deep copy. */
     JournalImage copy() {
         var copy = new JournalImage();
         files.forEach((name, bytes) -> copy.files.put(name, bytes.clone()));
@@ -52,7 +55,7 @@ public final class JournalImage implements Disk {
         return await(caller -> JournalReplay.run(JournalNode.small(), this, caller, visitor));
     }
 
-    /** What {@code work} comes to on a loop that ends when nothing is left to do. */
+    /** Runs {@code work} on a new loop until that loop is idle, and returns the result. */
     public <T> T await(Function<Loop, CompletionStage<T>> work) {
         CompletableFuture<T> outcome = work.apply(loop).toCompletableFuture();
         loop.runAll();
@@ -181,7 +184,7 @@ public final class JournalImage implements Disk {
         }
     }
 
-    /** A loop that the test runs. */
+    /** A loop whose tasks the test runs explicitly. */
     private static final class QueueLoop implements Loop {
         private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 

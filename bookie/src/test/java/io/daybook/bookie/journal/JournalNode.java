@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A journal on a simulated machine, and what its user was told: which records were put, acknowledged, refused, and which are durable
- * elsewhere.
+ * A journal on a simulated machine. It tracks which records were appended, acknowledged, rejected, and flushed to other
+ * storage.
  */
 final class JournalNode {
     static final Path DIRECTORY = Path.of("/journal");
@@ -33,12 +33,15 @@ final class JournalNode {
     final Set<Key> appended = new LinkedHashSet<>();
     final Set<Key> acknowledged = new LinkedHashSet<>();
     final Map<Key, BookieException> refused = new LinkedHashMap<>();
-    final Set<Key> flushed = new LinkedHashSet<>(); // durable elsewhere
+    // The records that are considered durable outside the journal.
+    final Set<Key> flushed = new LinkedHashSet<>();
     final List<BookieException> stops = new ArrayList<>();
     final List<ByteBuf> payloads = new ArrayList<>();
 
-    Journal journal; // null until opened
-    Disk disk; // what the journal is given: the node's, or one around it
+    // Null until the journal is opened.
+    Journal journal;
+    // The disk that the journal uses: the node's disk, or a wrapper around it.
+    Disk disk;
     Replayed replayed;
     JournalRecords records = new JournalRecords();
 
@@ -49,7 +52,7 @@ final class JournalNode {
         this.config = config;
     }
 
-    /** The same machine, configured anew. */
+    /** Uses the machine of {@code before} with a new configuration. */
     JournalNode(JournalNode before, JournalConfig config) {
         this.world = before.world;
         this.node = before.node;
@@ -57,7 +60,7 @@ final class JournalNode {
         this.config = config;
     }
 
-    /** Small files and groups, so that a short run sees many. */
+    /** Returns a configuration with small files and groups, so that a short test produces many of both. */
     static JournalConfig small() {
         return new JournalConfig(
                 DIRECTORY, DataSize.kibibytes(128), DataSize.kibibytes(8), DataSize.kibibytes(512), true);
@@ -71,7 +74,7 @@ final class JournalNode {
         return node.loop("caller");
     }
 
-    /** Replays and opens, without running the world. */
+    /** Starts to replay and open the journal, without running the simulation. */
     void start() {
         records = new JournalRecords();
         JournalReplay.run(config, disk, loop(), records).whenComplete((outcome, failure) -> {
@@ -82,7 +85,7 @@ final class JournalNode {
         });
     }
 
-    /** Replays and opens. */
+    /** Replays and opens the journal, and runs the simulation until that has finished. */
     JournalNode started() {
         start();
         world.runUntilIdle();
@@ -90,7 +93,7 @@ final class JournalNode {
         return this;
     }
 
-    /** Replays only. */
+    /** Replays the journal without opening it. */
     Replayed replay() {
         records = new JournalRecords();
         return world.await(JournalReplay.run(config, disk, loop(), records));
@@ -119,7 +122,10 @@ final class JournalNode {
         });
     }
 
-    /** As a checkpoint does: what was put before the position is durable elsewhere, then the journal is told. */
+    /**
+     * Simulates a flush: marks the records before the written position as durable elsewhere, and releases that
+     * position.
+     */
     void checkpoint() {
         caller().execute(() -> {
             JournalPosition position = journal.writtenPosition();
@@ -134,7 +140,7 @@ final class JournalNode {
         journal = null;
     }
 
-    /** What a replay after a crash must show, given what users were told. */
+    /** Asserts that the records replayed after a crash are consistent with the acknowledgements before it. */
     void checkReplay(List<Key> seen) {
         assertThat(appended).as("nothing foreign").containsAll(seen);
         assertThat(new LinkedHashSet<>(seen)).as("nothing twice").hasSameSizeAs(seen);

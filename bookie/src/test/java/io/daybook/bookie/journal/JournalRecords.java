@@ -7,22 +7,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Entries whose bytes follow from their ids, and what replay handed over of them. */
+/** Generates entries whose payload is derived from their ids, and collects the records that replay delivers. */
 final class JournalRecords implements JournalReplay.Visitor {
 
-    /** One record. */
+    /** Identifies a record. */
     record Key(Kind kind, long ledger, long entry) {}
 
     final List<Key> seen = new ArrayList<>();
 
-    /** Bytes of an entry: mostly small, now and then larger than a group. */
+    /** Returns the payload of an entry. Most are small, and a few are larger than a group. */
     static ByteBuf payload(long ledger, long entry) {
         int length = length(ledger, entry);
         byte[] bytes = new byte[length];
         for (int i = 0; i < length; i++) {
             bytes[i] = (byte) (ledger * 31 + entry * 7 + i);
         }
-        return Unpooled.wrappedBuffer(bytes); // not pooled: a process that is killed releases nothing
+        // The buffer is unpooled, because a killed process does not release its buffers.
+        return Unpooled.wrappedBuffer(bytes);
     }
 
     private static boolean isPayload(long ledger, long entry, ByteBuf bytes) {

@@ -21,11 +21,16 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Damage of every kind: what was acknowledged is handed over, or the loss is reported; nothing foreign is ever handed over. */
+/**
+ * Tests replay with all kinds of damage. Each acknowledged record must be replayed or its loss reported, and no record
+ * may be replayed that was not appended.
+ */
 class JournalReplayTest {
     private static final int FILE = 64 << 10;
 
-    /** A bookie that has appended {@code groups} groups of one to four entries, each acknowledged before the next. */
+    /**
+     * Returns a node that has appended {@code groups} groups of one to four entries, each acknowledged before the next.
+     */
     private static JournalNode specimen(int groups) {
         var config = new JournalConfig(
                 JournalNode.DIRECTORY, DataSize.bytes(FILE), DataSize.kibibytes(16), DataSize.kibibytes(512), true);
@@ -40,7 +45,7 @@ class JournalReplayTest {
         return bookie;
     }
 
-    /** As {@link #specimen}, idle long enough for its marker. */
+    /** Like {@link #specimen}, but waits until the idle marker has been written. */
     private static JournalNode idleSpecimen(int groups) {
         JournalNode bookie = specimen(groups);
         bookie.world.runFor(Duration.ofMillis(200));
@@ -77,7 +82,8 @@ class JournalReplayTest {
 
     @Test
     void aFlippedBitIsHarmlessOrReported() {
-        flipEveryBit(31); // each position in a byte, each field
+        // A step of 31 bits hits each bit position and each field.
+        flipEveryBit(31);
     }
 
     @Tag("long")
@@ -127,7 +133,8 @@ class JournalReplayTest {
         for (int cut = JournalFormat.FILE_HEADER; cut < end; cut++) {
             byte[] file = whole.file(1);
             byte[] lost = Arrays.copyOfRange(file, cut, end);
-            Arrays.fill(file, cut, end, (byte) (cut % 2 == 0 ? 0 : 0xA5)); // zeros, or something stale
+            // Fill the tail with zeros or with stale data.
+            Arrays.fill(file, cut, end, (byte) (cut % 2 == 0 ? 0 : 0xA5));
             var records = new JournalRecords();
 
             Replayed outcome = whole.replay(records);
@@ -143,7 +150,8 @@ class JournalReplayTest {
 
     @Test
     void everySectorOfTheLastGroupMayBeMissing() {
-        JournalNode bookie = specimen(4); // the last one has four entries
+        // The last group has four entries.
+        JournalNode bookie = specimen(4);
         JournalImage whole = JournalImage.of(bookie);
         var written = List.copyOf(bookie.acknowledged);
         int end = (int) bookie.journal.writtenPosition().offset();
@@ -178,10 +186,11 @@ class JournalReplayTest {
     }
 
     @Test
-    void saysWhereAndWhyAndStillHandsOverTheRest() {
+    void reportsPositionAndReasonAndStillReplaysTheRest() {
         JournalNode bookie = idleSpecimen(3);
         JournalImage image = JournalImage.of(bookie);
-        image.file(1)[2 * BLOCK + 70] ^= 1; // the second group, which holds entry 1
+        // Damage the second group, which holds entry 1.
+        image.file(1)[2 * BLOCK + 70] ^= 1;
         var records = new JournalRecords();
 
         Replayed outcome = image.replay(records);
@@ -195,7 +204,7 @@ class JournalReplayTest {
     }
 
     @Test
-    void aLostMarkerIsNoLoss() {
+    void aLostIdleMarkerIsHarmless() {
         JournalNode bookie = idleSpecimen(3);
         JournalImage image = JournalImage.of(bookie);
         int marker = (int) bookie.journal.writtenPosition().offset() - BLOCK;
@@ -210,7 +219,8 @@ class JournalReplayTest {
 
     @Test
     void aMissingFileIsReported() {
-        JournalNode bookie = idleSpecimen(40); // several files
+        // This fills several files.
+        JournalNode bookie = idleSpecimen(40);
         JournalImage whole = JournalImage.of(bookie);
         assertThat(bookie.journal.writtenPosition().file()).isGreaterThan(3);
         for (long missing = 1; missing < bookie.journal.writtenPosition().file(); missing++) {
@@ -228,7 +238,7 @@ class JournalReplayTest {
     }
 
     @Test
-    void theMarkNamesTheFilesThatMustBeThere() {
+    void theMarkDeterminesWhichFilesMustExist() {
         JournalNode bookie = idleSpecimen(40);
         bookie.checkpoint();
         bookie.world.runUntilIdle();
@@ -241,7 +251,7 @@ class JournalReplayTest {
     }
 
     @Test
-    void aMissingMarkIsReportedAndEverythingHandedOver() {
+    void aMissingMarkIsReportedAndEverythingIsReplayed() {
         JournalNode bookie = idleSpecimen(40);
         JournalImage image = JournalImage.of(bookie);
         image.files.remove("journal.mark");
@@ -310,13 +320,14 @@ class JournalReplayTest {
     }
 
     @Test
-    void aTornTailStaysOneWhenItIsReadAgainAfterAnotherStart() {
+    void aTornTailIsNotMistakenForCorruptionAfterAnotherStart() {
         JournalNode bookie = specimen(5);
         bookie.node.disk().latency(Duration.ofNanos(1_000), Duration.ofSeconds(1));
         for (int entry = 100; entry < 108; entry++) {
             bookie.append(1, entry);
         }
-        bookie.world.runFor(Duration.ofMillis(100)); // written, not synced
+        // The group is now written, but not synced.
+        bookie.world.runFor(Duration.ofMillis(100));
         bookie.node.disk().nextCrash(CrashOutcome.SECTORS);
         bookie.powerFailure();
         bookie.node.disk().latency(Duration.ofNanos(1_000), Duration.ofNanos(1_000));
@@ -385,7 +396,7 @@ class JournalReplayTest {
     }
 
     @Test
-    void aReadErrorIsNoCleanJournal() {
+    void aReadErrorIsNotReportedAsACleanJournal() {
         JournalNode bookie = idleSpecimen(5);
         bookie.powerFailure();
         bookie.node.disk().failNextRead("Input/output error");

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** A journal under fuzz: its file, beside a mark that is whole, and the mark, beside a file that is whole. */
+/** Fuzz targets for the journal: a mutated file with an intact mark, and a mutated mark with an intact file. */
 public final class JournalTargets {
     private static final int FILE_BYTES = 24 << 10;
     private static final String MARK = "journal.mark";
@@ -66,7 +66,7 @@ public final class JournalTargets {
         }
     }
 
-    /** The checksums of heads, of groups and of their records. */
+    /** Recomputes the checksums of file headers, groups and records, so that mutations get past them. */
     private byte[] seal(byte[] file) {
         sealHeads(file);
         ByteBuffer bytes = ByteBuffer.wrap(file);

@@ -63,7 +63,7 @@ class JournalTest {
     }
 
     @Test
-    void handsOverAfterAPowerFailureWhatItAcknowledged() {
+    void replaysAcknowledgedRecordsAfterAPowerFailure() {
         bookie.started();
         appendEntries(1, 0, 50);
         bookie.append(Kind.FENCE, 9, -1, bookie.caller());
@@ -239,10 +239,11 @@ class JournalTest {
     }
 
     @Test
-    void refusesWhatIsBeyondTheBoundOfTheQueueButTakesFences() {
+    void aFullQueueRejectsEntriesButAcceptsFences() {
         bookie.started();
         bookie.node.disk().latency(Duration.ofNanos(10_000), Duration.ofSeconds(1));
-        int tooMany = 2_000; // far more than 512KiB
+        // This is far more than 512 KiB.
+        int tooMany = 2_000;
 
         appendEntries(1, 0, tooMany);
         bookie.append(Kind.FENCE, 1, -1, bookie.caller());
@@ -258,7 +259,7 @@ class JournalTest {
     }
 
     @Test
-    void aFullDiskRefusesEntriesTakesFencesAndHealsByItself() {
+    void aFullDiskRejectsEntriesAcceptsFencesAndRecoversAutomatically() {
         bookie.started();
         bookie.node.disk().budget(bookie.node.disk().usedBytes());
 
@@ -284,7 +285,7 @@ class JournalTest {
     }
 
     @Test
-    void aStartTakesNoRoomWhereAFileIsReady() {
+    void aStartNeedsNoSpaceIfAFileIsPrepared() {
         bookie.started();
         appendEntries(1, 0, 10);
         bookie.world.runUntilIdle();
@@ -302,7 +303,7 @@ class JournalTest {
     }
 
     @Test
-    void isReplayedInEveryLanguage() {
+    void isReplayedInEveryLocale() {
         Locale before = Locale.getDefault();
         try {
             Locale.setDefault(Locale.forLanguageTag("fa-IR-u-nu-arabext"));
@@ -408,14 +409,16 @@ class JournalTest {
     }
 
     @Test
-    void takesARecordLargerThanAGroup() {
+    void acceptsARecordLargerThanAGroup() {
         var config = new JournalConfig(
                 JournalNode.DIRECTORY, DataSize.mebibytes(1), DataSize.kibibytes(4), DataSize.kibibytes(512), false);
         var node = new JournalNode(5, config).started();
 
-        node.append(1, 22); // 9000 bytes
+        // This entry has 9000 bytes.
+        node.append(1, 22);
         node.append(1, 23);
-        node.append(1, 45); // 9000 bytes
+        // This entry has 9000 bytes.
+        node.append(1, 45);
         node.world.runUntilIdle();
         node.powerFailure();
         node.replay();
@@ -426,7 +429,7 @@ class JournalTest {
     }
 
     @Test
-    void closesAfterWhatWasQueuedIsDurable() {
+    void closesAfterQueuedRecordsAreDurable() {
         bookie.started();
         appendEntries(1, 0, 300);
         bookie.caller().execute(() -> bookie.journal.close(bookie.caller()));

@@ -8,7 +8,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 
-/** A disk that counts the syncs and the writes of files; all else is the disk's below. */
+/** A disk that counts file writes and syncs, and delegates all operations to another disk. */
 final class SyncCounter {
     int syncs;
     int writes;

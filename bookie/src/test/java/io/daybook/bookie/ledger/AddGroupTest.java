@@ -46,7 +46,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void allAreReadableAtOnceAndAnsweredTogetherWhenTheyAreDurable() {
+    void entriesAreReadableImmediatelyAndAcknowledgedTogetherWhenDurable() {
         bench.log.hold(true);
 
         Group group = group(0, 5);
@@ -66,13 +66,13 @@ final class AddGroupTest {
     }
 
     @Test
-    void oneThatIsDamagedIsRefusedAndNoOther() {
+    void onlyTheCorruptEntryIsRejected() {
         ByteBuf damaged = bench.entry(5, 1, 0, "p1");
         damaged.setByte(damaged.writerIndex() - 1, 'q');
 
         Group group = group(LedgerBench.KEY, bench.entry(5, 0, -1, "p0"), damaged, bench.entry(5, 2, 1, "p2"));
         bench.settle();
-        // the first request made the ledger known; only with metadata does the bookie know its digest
+        // The bookie knows a ledger's digest type only if the first request looks up its metadata.
         bench = LedgerBench.withFacts(12, LedgerBench.OPEN_HERE);
         ByteBuf again = bench.entry(5, 1, 0, "p1");
         again.setByte(again.writerIndex() - 1, 'q');
@@ -86,7 +86,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void whatIsThereAlreadyIsComparedEachByItself() {
+    void duplicatesAreComparedIndividually() {
         bench = LedgerBench.withFacts(13, LedgerBench.OPEN_HERE);
         bench.add(5, 1, "p1");
         bench.add(5, 2, "other");
@@ -99,7 +99,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void entriesOutOfOrderAreTaken() {
+    void entriesOutOfOrderAreAccepted() {
         Group group = group(
                 LedgerBench.KEY, bench.entry(5, 4, 0, "p4"), bench.entry(5, 1, 0, "p1"), bench.entry(5, 3, 0, "p3"));
         bench.settle();
@@ -113,7 +113,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aFenceEndsAllAndAStrangerGetsNoneIn() {
+    void aFenceOrAWrongKeyRejectsTheWholeGroup() {
         bench.add(5, 0, "p0");
         bench.settle();
         Group stranger = group(LedgerBench.OTHER_KEY, bench.entry(5, 1, 0, "p1"), bench.entry(5, 2, 0, "p2"));
@@ -128,7 +128,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aReadOnlyBookieTakesNone() {
+    void aReadOnlyBookieRejectsTheWholeGroup() {
         bench.gate.readOnly(true);
 
         Group group = group(0, 3);
@@ -138,7 +138,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void theFirstTouchIsForAllOfThem() {
+    void oneMetadataLookupServesTheWholeGroup() {
         bench = LedgerBench.withFacts(14, new LedgerLookup.Facts(true, false, LedgerBench.KEY, null));
 
         Group group = group(0, 3);
@@ -149,8 +149,9 @@ final class AddGroupTest {
     }
 
     @Test
-    void thoseThereIsNoRoomForWaitAndAreToldWhenTheirTimeIsUp() {
-        bench.open(200); // bytes: room for some
+    void entriesWaitForCacheSpaceUntilTheyTimeOut() {
+        // The cache has space for only some of the entries.
+        bench.open(200);
 
         Group group = group(0, 10);
         bench.world.runFor(Duration.ofSeconds(6));
@@ -164,7 +165,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aJournalThatFailedMakesEachUnknown() {
+    void aJournalFailureFailsEveryEntry() {
         bench.add(5, 0, "p0");
         bench.settle();
         bench.log.failNextSync("no space left on device");
@@ -176,13 +177,14 @@ final class AddGroupTest {
     }
 
     @Test
-    void whatACrashTookWasNotAnswered() {
+    void entriesLostInACrashWereNotAcknowledged() {
         bench.add(5, 0, "p0");
         bench.settle();
         bench.log.hold(true);
         Group group = group(1, 4);
         bench.settle();
-        groups.clear(); // a process that is killed releases nothing
+        // A killed process does not release its buffers.
+        groups.clear();
 
         bench.crashAndRestart();
         LedgerBench.Look look = bench.read(5, 1);
@@ -193,7 +195,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void groupsOfOneFrameAreJudgedEachByItself() {
+    void groupsOfOneFrameAreCheckedIndividually() {
         bench = LedgerBench.withFacts(15, new LedgerLookup.Facts(true, true, LedgerBench.KEY, DigestType.CRC32C));
         bench.add(5, 0, "p0");
         bench.add(7, 0, "p0");
@@ -202,7 +204,8 @@ final class AddGroupTest {
         damaged.setByte(damaged.writerIndex() - 1, 'q');
 
         bench.log.hold(true);
-        List<Group> parts = frame( // 6 is new here and has to wait for a look at metadata, 7 goes one by one
+        // Ledger 6 is new and has to wait for a metadata lookup. The entries of ledger 7 are added individually.
+        List<Group> parts = frame(
                 bench.entry(5, 1, 0, "p1"),
                 bench.entry(6, 0, -1, "p0"),
                 damaged,
@@ -228,7 +231,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aJournalThatFailedMakesEachGroupOfAFrameUnknown() {
+    void aJournalFailureFailsEveryGroupOfAFrame() {
         bench.add(5, 0, "p0");
         bench.add(7, 0, "p0");
         bench.settle();
@@ -240,7 +243,7 @@ final class AddGroupTest {
         assertThat(parts).extracting(part -> part.outcomes.get(0)).containsExactly(Status.IO_ERROR, Status.IO_ERROR);
     }
 
-    /** Adds each entry as a group, as a bookie does with a frame of them. */
+    /** Adds each entry as a separate group of one shared frame, as the bookie does. */
     private List<Group> frame(ByteBuf... entries) {
         ByteBuf frame = ByteBufAllocator.DEFAULT.directBuffer();
         List<Group> parts = new ArrayList<>();
@@ -269,9 +272,10 @@ final class AddGroupTest {
         return parts;
     }
 
-    /** One group and its answers. */
+    /** An add group that records its results. */
     private static final class Group extends AddGroup {
-        final List<@Nullable Status> outcomes; // of each entry, null if there is none yet
+        // The status of each entry, or null while it is pending.
+        final List<@Nullable Status> outcomes;
 
         Group(ByteBuf entries, @Nullable FrameAppend shared, int count, byte[] key) {
             super(entries, count, shared, key, false);

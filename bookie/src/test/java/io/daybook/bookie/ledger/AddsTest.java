@@ -14,19 +14,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Adds of one entry; groups are {@link AddGroupTest}'s. */
+/** Tests adds of a single entry. {@link AddGroupTest} covers groups of entries. */
 final class AddsTest {
     private static final long SEED = 7;
 
     private LedgerBench bench = LedgerBench.withFacts(SEED, LedgerBench.OPEN_HERE);
 
     @AfterEach
-    void everyEntryGivenAwayWasReleased() {
+    void everyBufferWasReleased() {
         assertThat(bench.given).allSatisfy(entry -> assertThat(entry.refCnt()).isZero());
     }
 
     @Test
-    void answersAnAddOnlyWhenEntryAndKeyAreDurable() {
+    void acknowledgesAnAddOnlyWhenEntryAndKeyAreDurable() {
         bench.log.hold(true);
         LedgerBench.Call call = bench.add(7, 0, "a");
         bench.settle();
@@ -42,7 +42,7 @@ final class AddsTest {
     }
 
     @Test
-    void takesEntriesInAnyOrderAndWithHoles() {
+    void acceptsEntriesInAnyOrderAndWithGaps() {
         LedgerBench.Call fifth = bench.add(7, 5, "f");
         LedgerBench.Call second = bench.add(7, 2, "c");
         bench.settle();
@@ -92,7 +92,7 @@ final class AddsTest {
     }
 
     @Test
-    void refusesAnEntryWhoseChecksumDoesNotHold() {
+    void rejectsAnEntryWithAWrongChecksum() {
         ByteBuf damaged = bench.entry(7, 0, -1, "payload");
         damaged.setByte(damaged.writerIndex() - 1, 'X');
 
@@ -104,7 +104,7 @@ final class AddsTest {
     }
 
     @Test
-    void asksLittleOfEntriesOfALedgerItHasNotLookedUp() {
+    void skipsMostValidationWithoutAMetadataLookup() {
         bench = new LedgerBench(SEED);
         ByteBuf ids = Unpooled.buffer().writeLong(7).writeLong(0).writeLong(50);
         ByteBuf negative = Unpooled.buffer().writeLong(7).writeLong(-1).writeLong(-1);
@@ -117,12 +117,13 @@ final class AddsTest {
     }
 
     @Test
-    void aDuplicateIsAnsweredOnlyWhenTheKeptCopyIsDurable_X12() {
+    void aDuplicateIsAcknowledgedOnlyWhenTheStoredCopyIsDurable_X12() {
         bench.log.hold(true);
         LedgerBench.Call first = bench.add(7, 3, "d");
         LedgerBench.Call again = bench.add(7, 3, "d");
         bench.settle();
-        assertThat(again.status).isNull(); // "already in memory" is not durable
+        // A copy that is only in memory is not durable.
+        assertThat(again.status).isNull();
 
         bench.crashAndRestart();
         LedgerBench.Look look = bench.read(7, 3);
@@ -133,8 +134,9 @@ final class AddsTest {
     }
 
     @Test
-    void aDuplicateOfADurableEntryIsAnsweredOk() {
-        for (long entryId : new long[] {2, 3}) { // one read from the cache, one from the disk
+    void aDuplicateOfADurableEntryIsAcknowledged() {
+        for (long entryId : new long[] {2, 3}) {
+            // One entry is read from the cache, and the other from disk.
             bench.add(7, entryId, "d");
             bench.settle();
             LedgerBench.Call again = bench.add(7, entryId, "d");
@@ -164,7 +166,7 @@ final class AddsTest {
     }
 
     @Test
-    void keepsTheFirstCopyAndSaysOkWhereNobodyKnowsTheDigest() {
+    void keepsTheFirstCopyAndAcknowledgesIfTheDigestTypeIsUnknown() {
         bench = new LedgerBench(SEED);
         bench.add(7, 3, "old");
         bench.settle();
@@ -191,12 +193,13 @@ final class AddsTest {
         LedgerBench.Call again = bench.add(7, 2, "a");
         bench.settle();
 
-        assertThat(damaged.status).isEqualTo(Status.IO_ERROR); // never an absence (R27)
+        // Damage is never reported as an absent entry (R27).
+        assertThat(damaged.status).isEqualTo(Status.IO_ERROR);
         assertThat(again.status).isEqualTo(Status.OK);
     }
 
     @Test
-    void addsWaitForRoomInsteadOfBeingRefused() {
+    void addsWaitForCacheSpaceInsteadOfBeingRejected() {
         bench.open(100);
         LedgerBench.Call first = bench.add(7, 0, "0123456789012345678901234567890123456789");
         LedgerBench.Call second = bench.add(7, 1, "0123456789012345678901234567890123456789");
@@ -211,13 +214,14 @@ final class AddsTest {
     }
 
     @Test
-    void noAddOvertakesThoseThatWaitForRoom() {
+    void noAddOvertakesThoseWaitingForCacheSpace() {
         bench.open(60);
         bench.add(7, 0, "012345678901234");
         LedgerBench.Call waiting = bench.add(7, 1, "012345678901234");
         bench.settle();
 
-        bench.store.flushed(); // room for one
+        // This frees space for one entry.
+        bench.store.flushed();
         LedgerBench.Call later = bench.add(7, 2, "012345678901234");
         bench.settle();
 
@@ -229,7 +233,7 @@ final class AddsTest {
     }
 
     @Test
-    void anAddThatWaitsForRoomMeetsTheFenceThatCameMeanwhile() {
+    void aWaitingAddIsRejectedIfTheLedgerIsFencedMeanwhile() {
         bench.open(100);
         bench.add(7, 0, "0123456789012345678901234567890123456789");
         LedgerBench.Call late = bench.add(7, 1, "0123456789012345678901234567890123456789");
@@ -244,7 +248,7 @@ final class AddsTest {
     }
 
     @Test
-    void anAddThatFindsNoRoomForTooLongIsToldSo() {
+    void anAddTimesOutWaitingForCacheSpace() {
         bench.open(60);
         bench.add(7, 0, "012345678901234");
         LedgerBench.Call late = bench.add(7, 1, "012345678901234");
@@ -256,7 +260,7 @@ final class AddsTest {
 
     @ParameterizedTest
     @CsvSource({"false, 2", "true, 2", "false, 6", "true, 6"})
-    void anAddThatFillsAGapWaitsNoLongerForRoomThanOthers(boolean missesAtOnce, int laterEntry) {
+    void anAddThatFillsAGapHasTheSameTimeout(boolean missesAtOnce, int laterEntry) {
         bench.open(60);
         bench.store.missesAtOnce(missesAtOnce);
         bench.add(7, 5, "012345678901234");
@@ -290,7 +294,7 @@ final class AddsTest {
     }
 
     @Test
-    void aReadOnlyBookieTakesRecoveryAddsOfHighPriorityOnly() {
+    void aReadOnlyBookieAcceptsOnlyHighPriorityRecoveryAdds() {
         bench.gate.readOnly(true);
 
         LedgerBench.Call normal = bench.add(7, 0, "a");

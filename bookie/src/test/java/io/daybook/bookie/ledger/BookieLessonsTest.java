@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Incidents of bookies: each is played with the product, and with the mistake that must make it fail. */
+/**
+ * Regression tests for known kinds of bookie incidents. Each scenario must pass with the real code, and fail when the
+ * original mistake is reintroduced.
+ */
 final class BookieLessonsTest {
     private static final long SEED = 17;
 
@@ -17,7 +20,10 @@ final class BookieLessonsTest {
         return LedgerBench.withFacts(seed, LedgerBench.OPEN_HERE);
     }
 
-    /** RG-16: A damaged log was answered as "no such entry", and recovery cut the ledger there. The mutant: what cannot be read is called absent (R27). */
+    /**
+     * RG-16: A read from a damaged log returned "no such entry", so recovery truncated the ledger there. The planted
+     * bug reports an unreadable entry as absent (R27).
+     */
     @Test
     void rg16DamageIsNeverAnsweredAsAbsence() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, DamagedEntry.class))
@@ -33,7 +39,8 @@ final class BookieLessonsTest {
                 bench.add(7, entry, "a");
             }
             bench.settle();
-            bench.store.damage(7, 2, "checksum"); // an entry that is not in memory
+            // Damage an entry that is not cached.
+            bench.store.damage(7, 2, "checksum");
 
             LedgerBench.Look plain = bench.read(7, 2);
             LedgerBench.Fence fence = bench.fence(7, 2, LedgerBench.KEY);
@@ -47,7 +54,10 @@ final class BookieLessonsTest {
         }
     }
 
-    /** RG-30: Fence and add were guarded by the locks of two objects for the same ledger. The mutant: an add looks at the fence in one step and takes effect in a later one (R15). */
+    /**
+     * RG-30: A fence and an add locked two different objects for the same ledger. The planted bug checks the fence in
+     * one task and applies the add in a later one (R15).
+     */
     @Test
     void rg30AnAddThatAFenceDidNotSeeIsNeverAcknowledgedWhoeverForgetsTheLedgerBetween() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, RacingFence.class))
@@ -87,7 +97,10 @@ final class BookieLessonsTest {
         }
     }
 
-    /** RG-31: A fence was forgotten in a restart, or when its ledger was dropped from memory. The mutant: fences are kept in memory only (R24). */
+    /**
+     * RG-31: A fence was lost in a restart, or when its ledger was evicted from memory. The planted bug keeps fences
+     * only in memory (R24).
+     */
     @Test
     void rg31AFenceOutlivesEvictionAndRestart() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, RestartedFence.class))
@@ -113,7 +126,10 @@ final class BookieLessonsTest {
         }
     }
 
-    /** RG-32: Fencing did not ask for the ledger's key. The switch: first touch is not checked, as it is on stock bookies, which believe whoever comes first (R65a). */
+    /**
+     * RG-32: Fencing did not require the ledger's key. The failing variant disables the metadata lookup, so that the
+     * bookie accepts the first key it sees, as Apache BookKeeper's bookies do (R65a).
+     */
     @Test
     void rg32AFenceWithAWrongKeyIsRefusedOnKnownAndOnUnknownLedgers() {
         Lesson.<Boolean>of(checked -> {
@@ -139,12 +155,15 @@ final class BookieLessonsTest {
                 .fails("first touch is not checked", false, "a stranger's fence");
     }
 
-    /** How a bookie treats a ledger that was deleted. */
+    /** A way of handling the deletion of a ledger on a bookie. */
     private interface Deletion {
         void on(LedgerBench bench);
     }
 
-    /** RG-33: A late writer made a deleted, fenced ledger anew, and could write to it. The mistake: a deleted ledger is forgotten, and no tombstone kept (R65). First touch is off: a tombstone suffices. */
+    /**
+     * RG-33: A late writer recreated a fenced and deleted ledger, and could write to it. The failing variant keeps no
+     * tombstone (R65). Metadata lookups are disabled, to show that the tombstone alone is sufficient.
+     */
     @Test
     void rg33AFencedLedgerThatWasDeletedIsNeverWritableAgain() {
         Lesson.<Deletion>of(deletion -> {

@@ -23,7 +23,7 @@ final class HostedLedgerTest {
     private LedgerBench bench = LedgerBench.withFacts(SEED, LedgerBench.OPEN_HERE);
 
     @AfterEach
-    void everyEntryGivenAwayWasReleased() {
+    void everyBufferWasReleased() {
         assertThat(bench.given).allSatisfy(entry -> assertThat(entry.refCnt()).isZero());
     }
 
@@ -43,7 +43,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void anAddEitherIsSeenByTheFencingReadOrNeverGetsIn_X8() {
+    void anAddIsEitherSeenByTheFencingReadOrRejected_X8() {
         for (int seed = 0; seed < 200; seed++) {
             bench = LedgerBench.withFacts(seed, LedgerBench.OPEN_HERE);
             bench.add(7, 0, "a");
@@ -73,11 +73,12 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void theFenceHoldsForTheObjectMadeAfterTheOldOneWasForgotten_RG30() {
+    void theFenceHoldsAfterTheLedgerIsEvictedAndReloaded_RG30() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Fence fence = bench.fence(7, 1, LedgerBench.KEY);
-        bench.forgetIdle(); // must not take a ledger whose fence is on its way
+        // A ledger whose fence is not yet durable must not be evicted.
+        bench.forgetIdle();
         LedgerBench.Call late = bench.add(7, 1, "b");
         bench.settle();
         bench.forgetIdle();
@@ -120,7 +121,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void evenAnAbsenceWaitsForTheDurableFence_X9() {
+    void evenANegativeResponseWaitsForTheDurableFence_X9() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.log.hold(true);
@@ -128,7 +129,8 @@ final class HostedLedgerTest {
         bench.settle();
 
         assertThat(fence.look.status).isEqualTo(Status.NO_SUCH_ENTRY);
-        assertThat(fence.durable).isNull(); // so nothing was answered; a crash now may forget the fence
+        // No response has been sent, so a crash at this point may lose the fence.
+        assertThat(fence.durable).isNull();
         bench.crashAndRestart();
         LedgerBench.Call writer = bench.add(7, 1, "b");
         bench.settle();
@@ -156,7 +158,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aFencedLedgerTakesRecoveryAddsButNoDuplicateOfTheWriter() {
+    void aFencedLedgerAcceptsRecoveryAddsButNoDuplicateFromTheWriter() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.fence(7, -1, LedgerBench.KEY);
@@ -177,10 +179,10 @@ final class HostedLedgerTest {
         assertThat(List.of(copied.status, writer.status)).containsOnly(Status.OK);
     }
 
-    // ---- first touch
+    // ---- metadata lookup on the first request
 
     @Test
-    void looksALedgerUpOnceBeforeItKeepsAnythingOfIt() {
+    void looksUpALedgerOnceBeforeStoringAnything() {
         LedgerBench.Call first = bench.add(7, 0, "a");
         LedgerBench.Call second = bench.add(7, 1, "b");
         assertThat(bench.store.knows(7)).isFalse();
@@ -193,7 +195,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void makesNoRecordOfALedgerThatDoesNotExist() {
+    void storesNothingForALedgerThatDoesNotExist() {
         bench = LedgerBench.withFacts(SEED, null);
         HostedLedger before = bench.inCharge(7);
         LedgerBench.Call add = bench.add(7, 0, "a");
@@ -213,7 +215,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aWriterIsConfirmedByAnOpenRecordThatNamesThisBookie() {
+    void aWriterNeedsAnOpenLedgerWithThisBookieInItsEnsemble() {
         bench = LedgerBench.withFacts(SEED, SEALED);
         LedgerBench.Call sealed = bench.add(7, 0, "a");
         bench.settle();
@@ -245,7 +247,7 @@ final class HostedLedgerTest {
     // ---- suspect ledgers
 
     @Test
-    void ofASuspectLedgerNothingIsSaidToBeAbsent() {
+    void noEntryOfASuspectLedgerIsReportedAsAbsent() {
         bench.loop.enter(() -> bench.store.putState(7, new StoredLedger(null, false, true, null, -1, -1), bench.loop));
         bench.recoveryAdd(7, 1, "b");
         bench.settle();
@@ -267,7 +269,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aFencingLookForTheLastEntryOfASuspectLedgerCountsToo() {
+    void aFencingReadOfTheLastEntryWorksOnASuspectLedger() {
         bench.loop.enter(() -> bench.store.putState(7, new StoredLedger(null, false, true, null, -1, -1), bench.loop));
 
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
@@ -283,7 +285,7 @@ final class HostedLedgerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aDeletedLedgerTakesNothingAndHasNothingAlsoAfterARestart_X20(boolean asksMetadata) {
+    void aDeletedLedgerRejectsAddsAndReadsEvenAfterARestart_X20(boolean asksMetadata) {
         LedgerBench bench = asksMetadata ? this.bench : new LedgerBench(1);
         bench.add(7, 0, "a");
         bench.settle();
@@ -311,7 +313,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aNumberThatIsGivenAgainIsThatOfANewLedger() {
+    void aReusedIdStartsANewLedger() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Outcome deleted = new LedgerBench.Outcome();
@@ -329,7 +331,7 @@ final class HostedLedgerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aCopyThatIsOneTooManyGoesUnlessEntriesWereRestored_R68(boolean restored) {
+    void aSurplusCopyIsRemovedUnlessEntriesWereRestored_R68(boolean restored) {
         bench.add(7, 0, "a");
         bench.settle();
         bench.loop.enter(() -> bench.registry.ledger(7).markSurplus());
@@ -346,13 +348,14 @@ final class HostedLedgerTest {
 
         assertThat(dropped.status).isEqualTo(restored ? Status.BUSY : Status.OK);
         assertThat(look.status).isEqualTo(restored ? Status.OK : Status.NO_SUCH_LEDGER);
-        LedgerBench.Call again = bench.recoveryAdd(7, 0, "a"); // the copy may come back
+        // The copy may be stored here again.
+        LedgerBench.Call again = bench.recoveryAdd(7, 0, "a");
         bench.settle();
         assertThat(again.status).isEqualTo(Status.OK);
     }
 
     @Test
-    void aDeletionIsAnsweredOnlyWhenItIsDurable() {
+    void aDeletionIsAcknowledgedOnlyWhenItIsDurable() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.log.hold(true);
@@ -381,10 +384,10 @@ final class HostedLedgerTest {
         assertThat(bench.platter.records()).isEmpty();
     }
 
-    // ---- last confirmed
+    // ---- last add confirmed
 
     @Test
-    void wakesAWaiterWhenAnEntryConfirmsMore() {
+    void completesAPollWhenAnEntryRaisesTheLac() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Wait wait = bench.poll(7, -1, 5_000, this);
@@ -400,11 +403,12 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void wakesAWaiterAtOnceWhenALastConfirmedIdComesAlone() {
+    void completesAPollImmediatelyOnAnExplicitLac() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Wait wait = bench.poll(7, -1, 5_000, this);
-        bench.log.hold(true); // waiters need no sync
+        // Long polls complete without waiting for the sync.
+        bench.log.hold(true);
         LedgerBench.Outcome written = bench.writeLac(7, 0);
         bench.settle();
         assertThat(wait.due).isTrue();
@@ -417,7 +421,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aWaitEndsWithItsTime() {
+    void aPollTimesOut() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Wait wait = bench.poll(7, -1, 100, this);
@@ -431,7 +435,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aFenceWakesWaitersOnceAndThenTheyMayWaitAgain_RG20() {
+    void aFenceCompletesPollsOnceAndLaterPollsWait_RG20() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Wait first = bench.poll(7, -1, 5_000, this);
@@ -444,11 +448,12 @@ final class HostedLedgerTest {
         bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();
 
-        assertThat(second.due).isFalse(); // no busy loop on a fenced ledger that nobody closes
+        // A reader must not spin on a fenced ledger that is never closed.
+        assertThat(second.due).isFalse();
     }
 
     @Test
-    void waitsAreBoundedAndDieWithTheirConnection() {
+    void pollsAreBoundedAndCancelledWithTheirConnection() {
         bench.add(7, 0, "a");
         bench.settle();
         Object asker = new Object();
@@ -466,11 +471,12 @@ final class HostedLedgerTest {
         bench.settle();
 
         assertThat(waits[0].due).isFalse();
-        assertThat(next.due).isTrue(); // there was room for it
+        // The poll was accepted because a slot had become free.
+        assertThat(next.due).isTrue();
     }
 
     @Test
-    void aWaitDoesNotBeginIfItsAskerLeftWhileTheLedgerWasLoaded() {
+    void aPollIsNotParkedIfItsConnectionClosedDuringTheLoad() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.crashAndRestart();
@@ -499,7 +505,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aLastConfirmedIdRidesWithTheNextAdd() {
+    void anExplicitLacIsJournaledWithTheNextAdd() {
         bench.add(7, 0, "a");
         bench.settle();
         int before = bench.log.syncs();
@@ -513,10 +519,10 @@ final class HostedLedgerTest {
         assertThat(bench.log.syncs()).isEqualTo(before + 1);
     }
 
-    // ---- life
+    // ---- life cycle
 
     @Test
-    void forgetsIdleLedgersAndFindsThemAgain() {
+    void evictsIdleLedgersAndReloadsThem() {
         bench.add(3, 0, "a");
         bench.settle();
         HostedLedger before = bench.inCharge(3);

@@ -22,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A bookie's ledgers on one simulated loop, over a store and a journal in memory. */
+/** A test fixture with a bookie's ledgers on one simulated loop, backed by an in-memory store and journal. */
 final class LedgerBench {
     static final Password PASSWORD = Password.of("secret");
     static final byte[] KEY = LedgerKeys.masterKey(PASSWORD);
@@ -41,7 +41,8 @@ final class LedgerBench {
     MemoryDurableLog log;
     LedgerRegistry registry;
     LedgerLookup firstTouch = LedgerLookup.OFF;
-    LedgerLookup.@Nullable Facts facts; // what metadata says of every ledger, where it is asked
+    // The result of every metadata lookup, if lookups are enabled.
+    LedgerLookup.@Nullable Facts facts;
     int lookups;
 
     LedgerBench(long seed) {
@@ -50,7 +51,7 @@ final class LedgerBench {
         open(1 << 20);
     }
 
-    /** A bookie that reads metadata which says {@code facts} of every ledger. */
+    /** Creates a fixture whose metadata lookups return {@code facts} for every ledger. */
     static LedgerBench withFacts(long seed, LedgerLookup.@Nullable Facts facts) {
         LedgerBench bench = new LedgerBench(seed);
         bench.facts = facts;
@@ -71,7 +72,7 @@ final class LedgerBench {
         registry = new LedgerRegistry(loop, new LedgerServices(store, log, firstTouch, gate), 4, 3);
     }
 
-    /** Everything unsynced is lost; a new process starts from what the platter has. */
+    /** Discards all unsynced data, and restarts from what is durable. */
     void crashAndRestart() {
         node.crash();
         node.restart();
@@ -80,17 +81,18 @@ final class LedgerBench {
         settle();
     }
 
-    /** The object that is in charge of a ledger: another one once it was forgotten. */
+    /** Returns the registry's object for a ledger, which is a new one after an eviction. */
     HostedLedger inCharge(long ledgerId) {
         HostedLedger[] ledger = new HostedLedger[1];
         loop.enter(() -> ledger[0] = registry.ledger(ledgerId));
         return ledger[0];
     }
 
-    /** Forgets all ledgers about which nothing is known to memory alone. */
+    /** Evicts all idle ledgers. */
     void forgetIdle() {
         loop.enter(() -> {
-            registry.sweep(); // from here on none counts as used
+            // The first sweep only clears the flags for recent use.
+            registry.sweep();
             registry.sweep();
         });
     }
@@ -99,7 +101,7 @@ final class LedgerBench {
         world.runFor(Duration.ofMillis(40));
     }
 
-    /** A packaged entry; its length field is the sum of payloads up to it, if each has this one's size. */
+    /** Builds an entry with its header. The cumulative length assumes that all earlier entries have the same size. */
     ByteBuf entry(long ledgerId, long entryId, long lac, String payload) {
         ByteBuf bytes = Unpooled.copiedBuffer(payload, StandardCharsets.UTF_8);
         long length = (entryId + 1) * bytes.readableBytes();
@@ -149,7 +151,7 @@ final class LedgerBench {
         return outcome;
     }
 
-    /** One add and its answer. */
+    /** An add that records its status. */
     static final class Call extends AddGroup {
         @Nullable
         Status status;
@@ -167,7 +169,7 @@ final class LedgerBench {
         }
     }
 
-    /** One answer of nothing but a status. */
+    /** A callback that records a status. */
     static final class Outcome implements StatusCallback {
         @Nullable
         Status status;
@@ -178,7 +180,7 @@ final class LedgerBench {
         }
     }
 
-    /** One look for an entry; keeps the payload of what was found. */
+    /** A read callback that records the payload or the status. */
     static final class Look implements ReadCallback<ByteBuf> {
         @Nullable
         Status status;
@@ -208,7 +210,7 @@ final class LedgerBench {
         return payload;
     };
 
-    /** One fencing read. */
+    /** A callback that records the progress of a fencing read. */
     static final class Fence implements FenceCallback {
         private final Reads reads;
         private final long entryId;
@@ -241,9 +243,10 @@ final class LedgerBench {
         }
     }
 
-    /** One long poll. */
+    /** A callback that records the result of a long poll. */
     static final class Wait implements PollCallback {
-        boolean left; // whoever asked
+        // Whether the requester has disconnected.
+        boolean left;
         boolean due;
         long maxLac;
         long updateMillis;

@@ -9,19 +9,19 @@ import org.junit.jupiter.api.Timeout;
 
 class LedgerRegistryTest {
     @Test
-    void forgetsUnusedLedgers() {
-        forgetsConsecutiveLedgers(1_000);
+    void evictsUnusedLedgers() {
+        evictsConsecutiveLedgers(1_000);
     }
 
     /** A sweep blocks its loop, so it must stay linear. It normally takes a tenth of a second. */
     @Test
     @Tag("benchmark")
     @Timeout(value = 10, unit = TimeUnit.SECONDS)
-    void forgetsManyLedgersQuickly() {
-        forgetsConsecutiveLedgers(200_000);
+    void evictsManyLedgersQuickly() {
+        evictsConsecutiveLedgers(200_000);
     }
 
-    private static void forgetsConsecutiveLedgers(int ledgers) {
+    private static void evictsConsecutiveLedgers(int ledgers) {
         LedgerBench bench = new LedgerBench(1);
         LedgerRegistry registry = new LedgerRegistry(
                 bench.loop, new LedgerServices(bench.store, bench.log, bench.firstTouch, bench.gate), ledgers, 1);
@@ -35,7 +35,8 @@ class LedgerRegistryTest {
         bench.settle();
 
         bench.loop.enter(() -> {
-            registry.sweep(); // from here on none counts as used
+            // The first sweep only clears the flags for recent use.
+            registry.sweep();
             registry.sweep();
             assertThat(registry.ledger(0)).isNotSameAs(first[0]);
         });

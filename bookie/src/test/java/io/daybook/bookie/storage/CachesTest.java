@@ -23,7 +23,7 @@ final class CachesTest {
     private static final UnpooledByteBufAllocator BUFFERS = new UnpooledByteBufAllocator(false);
 
     @Property(tries = 100)
-    void aTableKeepsWhatATreeKeeps(@ForAll @Size(max = 3000) List<@LongRange(min = 0, max = 2000) Long> ids) {
+    void aTableAgreesWithATreeMap(@ForAll @Size(max = 3000) List<@LongRange(min = 0, max = 2000) Long> ids) {
         EntryTable table = new EntryTable();
         TreeMap<Long, Long> model = new TreeMap<>();
         long place = 0;
@@ -49,7 +49,7 @@ final class CachesTest {
     }
 
     @Test
-    void aTableTakesAnyOrderInBoundedTime() {
+    void aTableAcceptsAnyOrderInBoundedTime() {
         for (int way = 0; way < 2; way++) {
             EntryTable table = new EntryTable();
             for (int i = 0; i < 200_000; i++) {
@@ -61,11 +61,12 @@ final class CachesTest {
     }
 
     @Test
-    void aWriteCacheStaysWithinItsBudgetAndGivesAllOfItBack() {
+    void aWriteCacheStaysWithinItsBudgetAndReturnsAllMemory() {
         ChunkPool pool = new ChunkPool(256 << 10);
         for (int round = 0; round < 20; round++) {
             WriteCache cache = new WriteCache(pool);
-            int size = round % 2 == 0 ? 0 : 40_000; // many small entries, few that lie across chunks
+            // Alternate between many small entries and a few that span chunks.
+            int size = round % 2 == 0 ? 0 : 40_000;
             int entry = 0;
             while (cache.put(7, entry, Unpooled.wrappedBuffer(body(7, entry, 1, size)))) {
                 entry++;
@@ -78,8 +79,8 @@ final class CachesTest {
     }
 
     @Property(tries = 50)
-    void aWriteCacheKeepsEntriesOfAnySize(
-            @ForAll @Size(max = 60) List<@IntRange(max = 70_000) Integer> sizes) { // chunks have 16 KiB
+    void aWriteCacheKeepsEntriesOfAnySize(@ForAll @Size(max = 60) List<@IntRange(max = 70_000) Integer> sizes) {
+        // Chunks have 16 KiB, so some entries span several.
         WriteCache cache = new WriteCache(new ChunkPool(256 << 10));
         List<byte[]> kept = new ArrayList<>();
         for (int size : sizes) {
@@ -97,9 +98,10 @@ final class CachesTest {
     }
 
     @Test
-    void largeEntriesFillAWriteCacheAndLeaveNothingToTheCollector() {
+    void largeEntriesFillAWriteCacheWithoutDiscardingDirectMemory() {
         ChunkPool pool = new ChunkPool(16 << 20);
-        ByteBuf body = Unpooled.wrappedBuffer(body(7, 0, 1, 1 << 20)); // a little more than a chunk
+        // With its header, the record is slightly larger than a chunk.
+        ByteBuf body = Unpooled.wrappedBuffer(body(7, 0, 1, 1 << 20));
         long before = DirectMemory.used();
         for (int round = 0; round < 5; round++) {
             WriteCache cache = new WriteCache(pool);
@@ -115,7 +117,7 @@ final class CachesTest {
     }
 
     @Test
-    void anEntryAboveTheWholeBudgetGetsInBesideNotes() {
+    void anEntryLargerThanTheBudgetIsAcceptedIfTheCacheHasOnlyNotes() {
         WriteCache cache = new WriteCache(new ChunkPool(64 << 10));
         cache.note(LedgerNote.fence(8));
 
@@ -133,7 +135,8 @@ final class CachesTest {
             all.add(bytes);
             cache.add(new FetchedBlock(7, new long[] {i}, new long[] {10}, bytes));
             assertThat(cache.bytes()).isLessThanOrEqualTo(4000);
-            ByteBuf first = cache.copy(7, 0, BUFFERS); // always used
+            // The first block is read each time, so it must not be evicted.
+            ByteBuf first = cache.copy(7, 0, BUFFERS);
             assertThat(first).isNotNull();
             first.release();
         }
@@ -141,7 +144,8 @@ final class CachesTest {
         assertThat(cache.find(7, 9)).isNotNull();
         cache.invalidateEntry(7, 9);
         assertThat(cache.find(7, 9)).isNull();
-        cache.add(new FetchedBlock(7, new long[] {99}, new long[] {10}, add(all, 5000))); // larger than the cache
+        // This block is larger than the cache.
+        cache.add(new FetchedBlock(7, new long[] {99}, new long[] {10}, add(all, 5000)));
         cache.clear();
 
         assertThat(cache.bytes()).isZero();

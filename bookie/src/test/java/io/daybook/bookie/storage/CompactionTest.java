@@ -21,7 +21,7 @@ final class CompactionTest {
                 .start();
     }
 
-    /** Files of three flushes: ledgers 1 to 9 in each, of which one in the first file stays. */
+    /** Creates a store with the files of three flushes, each with entries of ledgers 1 to 9. */
     private StoreFixture filled(long seed) {
         StoreFixture fixture = fixture(seed);
         for (int flush = 0; flush < 3; flush++) {
@@ -59,7 +59,7 @@ final class CompactionTest {
     }
 
     @Test
-    void deletedLedgersGiveTheirRoomBack() {
+    void reclaimsTheSpaceOfDeletedLedgers() {
         StoreFixture fixture = filled(1);
         long before = size(fixture);
         for (long ledger = 2; ledger < 10; ledger++) {
@@ -79,7 +79,7 @@ final class CompactionTest {
     }
 
     @Test
-    void whatIsDeletedBeforeAFlushIsNeverWritten() {
+    void aLedgerDeletedBeforeAFlushIsNeverWritten() {
         StoreFixture fixture = fixture(2);
         for (long ledger = 1; ledger < 8; ledger++) {
             fixture.mustPut(ledger, 0, body(ledger, 0, 1, 20_000));
@@ -108,7 +108,7 @@ final class CompactionTest {
     }
 
     @Test
-    void smallFilesThatWouldBeSmallAgainAreLeftInPeace() {
+    void smallFilesAreNotMergedIfTheResultWouldBeSmallAgain() {
         StoreFixture fixture = fixture(3);
         for (long entry = 0; entry < 1500; entry++) {
             fixture.mustPut(1, entry, body(1, entry, 1, 3000));
@@ -117,39 +117,41 @@ final class CompactionTest {
         List<Path> written = files(fixture);
         assertThat(written).hasSizeGreaterThan(16);
 
-        compactAtLeisure(fixture);
+        compactWithoutUrgency(fixture);
         List<Path> tried = files(fixture);
-        compactAtLeisure(fixture);
+        compactWithoutUrgency(fixture);
 
         assertThat(files(fixture)).isEqualTo(tried);
         assertThat(written).filteredOn(file -> !tried.contains(file)).hasSizeLessThan(written.size() / 4);
 
-        for (long entry = 0; entry < 20; entry++) { // tiny ones are still merged
+        for (long entry = 0; entry < 20; entry++) {
+            // Tiny files are still merged.
             fixture.mustPut(2, entry, body(2, entry, 1, 100));
             fixture.flush();
         }
         List<Path> tiny =
                 files(fixture).stream().filter(file -> !tried.contains(file)).toList();
-        compactAtLeisure(fixture);
+        compactWithoutUrgency(fixture);
         assertThat(files(fixture)).doesNotContainAnyElementsOf(tiny);
         assertThat(tried).filteredOn(file -> !files(fixture).contains(file)).hasSizeLessThan(tried.size() / 4);
     }
 
-    private static void compactAtLeisure(StoreFixture fixture) {
+    private static void compactWithoutUrgency(StoreFixture fixture) {
         var freed = fixture.store.compact(false, fixture.node.loop("main"));
         fixture.world.runFor(Duration.ofHours(3));
         fixture.world.await(freed);
     }
 
     @Test
-    void aFileThatCannotBeReadStaysAndHoldsUpNoOthers() {
+    void anUnreadableFileIsKeptAndDoesNotBlockOthers() {
         StoreFixture fixture = filled(4);
         for (long ledger = 2; ledger < 10; ledger++) {
             fixture.remove(ledger);
         }
         fixture.flush();
         Path damaged = files(fixture).get(1);
-        fixture.node.disk().rot(damaged, 100); // in the first block, which has entries of ledger 1
+        // Damage the first block, which has entries of ledger 1.
+        fixture.node.disk().rot(damaged, 100);
 
         fixture.compact(true);
 
@@ -159,7 +161,7 @@ final class CompactionTest {
     }
 
     @Test
-    void aLedgerThatGoesOnInTheNextFileIsMovedFromBoth() {
+    void aLedgerThatSpansTwoFilesIsMovedFromBoth() {
         StoreFixture fixture = new StoreFixture(
                         new SimWorld(5), StoreFixture.config(DataSize.kibibytes(900), DataSize.kibibytes(100)))
                 .start();

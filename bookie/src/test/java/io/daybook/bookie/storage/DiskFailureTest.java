@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** One of several disks of the entry logs fails: the store goes on, and loses nothing but what only that disk had. */
+/** Fails one of several entry log disks. The store must continue, and lose only the data that was on that disk. */
 final class DiskFailureTest {
     private static final List<Path> DISKS = List.of(Path.of("/disk0"), Path.of("/disk1"), Path.of("/disk2"));
 
@@ -34,7 +34,7 @@ final class DiskFailureTest {
         expected.put(List.of(ledgerId, entryId), body);
     }
 
-    /** Ledgers 1 to 8, each in a file of its own or two. */
+    /** Writes and flushes ledgers 1 to 8, each of which fills one or two files. */
     private void putAndFlush(StoreFixture fixture) {
         for (long ledger = 1; ledger <= 8; ledger++) {
             for (long entry = 0; entry < 10; entry++) {
@@ -45,7 +45,7 @@ final class DiskFailureTest {
         fixture.flush();
     }
 
-    /** How many entries are damaged; none is absent, or other than it was. */
+    /** Returns the number of damaged entries, and asserts that no entry is reported as absent or has changed. */
     private int damaged(StoreFixture fixture) {
         int damaged = 0;
         for (Map.Entry<List<Long>, byte[]> entry : expected.entrySet()) {
@@ -62,7 +62,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void goesOnWithTheOtherDisksAndAnswersTheRestAsDamaged() {
+    void continuesOnTheOtherDisksAndReportsLostEntriesAsDamaged() {
         StoreFixture fixture = fixture(1);
         putAndFlush(fixture);
         fixture.node.disk().fail(DISKS.get(1), false);
@@ -82,7 +82,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aDiskThatFailsAtAnyStepOfAFlushCostsNothingOfIt() {
+    void aDiskFailureAtAnyStepOfAFlushLosesNoneOfItsEntries() {
         boolean ended = false;
         int failures = 0;
         for (int step = 0; !ended; step++) {
@@ -106,7 +106,8 @@ final class DiskFailureTest {
 
             assertThat(flushed).as("step %s", step).isCompleted();
             assertThat(fixture.failures).isEmpty();
-            boolean noticed = fixture.store.directories().size() == 2; // else it failed when all was written
+            // Otherwise the disk failed after everything was written.
+            boolean noticed = fixture.store.directories().size() == 2;
             if (noticed) {
                 assertThat(damaged(fixture)).as("step %s", step).isZero();
                 failures++;
@@ -116,10 +117,12 @@ final class DiskFailureTest {
             fixture.node.disk().nextCrash(CrashOutcome.values()[step % CrashOutcome.values().length]);
             fixture.crash();
             if (step % 5 < 2) {
-                fixture.node.disk().wipe(disk); // replaced
+                // The operator replaces the disk.
+                fixture.node.disk().wipe(disk);
             } else {
                 fixture.node.disk().fail(disk, true);
-                fixture.world.heal(); // it was but a cable
+                // The failure was temporary, like a loose cable.
+                fixture.world.heal();
             }
             if (step % 4 < 2) {
                 fixture.loseIndex();
@@ -136,7 +139,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void tellsWhichLedgersLostEntries() {
+    void reportsWhichLedgersLostEntries() {
         StoreFixture fixture = fixture(2);
         putAndFlush(fixture);
         TreeSet<Long> told = new TreeSet<>();
@@ -160,7 +163,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aDiskThatCanBeReadStillKeepsServingWhatItHas() {
+    void aFailedDiskThatIsStillReadableKeepsServingReads() {
         StoreFixture fixture = fixture(3);
         putAndFlush(fixture);
         TreeSet<Long> told = new TreeSet<>();
@@ -176,7 +179,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aBadSectorIsNoFailureOfTheDisk() {
+    void aBadSectorDoesNotFailTheDisk() {
         StoreFixture fixture = fixture(4);
         putAndFlush(fixture);
         fixture.node.disk().failNextRead("a sector cannot be read");
@@ -189,13 +192,14 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aFileThatCannotBeOpenedForWantOfDescriptorsIsNotLost() {
+    void aFileIsNotTreatedAsLostWhenDescriptorsRunOut() {
         StoreFixture fixture = fixture(7);
         putAndFlush(fixture);
         TreeSet<Long> told = new TreeSet<>();
         fixture.store.scrub(told::add);
         fixture.node.disk().outOfDescriptors(true);
-        fixture.world.runFor(Duration.ofMinutes(61)); // everything is read again after an hour
+        // The scrubber starts to read all files after an hour.
+        fixture.world.runFor(Duration.ofMinutes(61));
         fixture.node.disk().outOfDescriptors(false);
         fixture.world.runFor(Duration.ofMinutes(1));
 
@@ -205,7 +209,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void cannotGoOnWithoutTheFirstDisk() {
+    void cannotContinueWithoutTheFirstDisk() {
         StoreFixture fixture = fixture(5);
         putAndFlush(fixture);
         fixture.node.disk().fail(DISKS.get(0), false);
@@ -219,7 +223,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void fullDisksAreNoFailedOnes() {
+    void aFullDiskIsNotTreatedAsFailed() {
         StoreFixture fixture = fixture(6);
         putAndFlush(fixture);
         fixture.node.disk().budget(fixture.node.disk().usedBytes());

@@ -16,14 +16,14 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Nothing can be written any more, neither a flush nor the index, until files of deleted ledgers are gone. */
+/** Tests compaction on a full disk, where neither a flush nor the index can write until dead files are deleted. */
 final class FullDiskCompactionTest {
     private final StoreFixture fixture =
             new StoreFixture(new SimWorld(1), StoreFixture.config(DataSize.mebibytes(2), DataSize.mebibytes(1)));
     private final SimDisk disk = fixture.node.disk();
     private long size = Long.MAX_VALUE;
 
-    /** Ledgers 2 to 9 in the first file, ledger 1 in the second. */
+    /** Writes ledgers 2 to 9 to the first file, and ledger 1 to the second. */
     @BeforeEach
     void fill() {
         fixture.index = ScarceIndex.open(() -> disk.usedBytes() >= size);
@@ -59,7 +59,7 @@ final class FullDiskCompactionTest {
     }
 
     @Test
-    void whatTheIndexKnowsToBeDeletedIsDeletedThoughItCannotNoteIt() {
+    void deletesDeadFilesEvenIfTheIndexCannotBeUpdated() {
         remove();
         fixture.flush();
         fillDisk();
@@ -74,7 +74,7 @@ final class FullDiskCompactionTest {
     }
 
     @Test
-    void deletionsThatNoFlushHasRoomForMakeRoomForIt() {
+    void unflushedDeletionsFreeSpaceForTheFlush() {
         fixture.mustPut(1, 1, body(1, 1, 1, 2000));
         fillDisk();
         var flushed = fixture.store.flush(fixture.node.loop("main"));
@@ -93,7 +93,7 @@ final class FullDiskCompactionTest {
     }
 
     @Test
-    void aCrashBeforeItIsNotedCostsNothing() {
+    void aCrashBeforeTheManifestUpdateLosesNothing() {
         fixture.mustPut(1, 1, body(1, 1, 1, 2000));
         fillDisk();
         fixture.store.flush(fixture.node.loop("main"));
@@ -112,14 +112,15 @@ final class FullDiskCompactionTest {
     }
 
     @Test
-    void aFileWithALedgerThatIsNeededStays() {
+    void aFileWithALiveLedgerIsKept() {
         remove();
         fixture.flush();
         fixture.fence(1);
         fixture.flush();
         fixture.remove(1);
         fixture.flush();
-        fixture.mustPut(1, 0, body(1, 0, 2, 2000)); // the number is given again
+        // The ledger id is reused.
+        fixture.mustPut(1, 0, body(1, 0, 2, 2000));
         fixture.fence(3);
         fixture.flush();
         fillDisk();

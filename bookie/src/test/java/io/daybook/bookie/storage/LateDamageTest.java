@@ -8,13 +8,16 @@ import io.daybook.sim.SimDisk;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Entry logs that were whole when an earlier loss was settled, and are damaged later. */
+/** Tests entry logs that were intact when an earlier loss was handled, and are damaged afterwards. */
 final class LateDamageTest {
     private static final Path FIRST = StoreFixture.DATA.resolve("entries/entries-000000000001.log");
 
     private final StoreFixture fixture = new StoreFixture(1).start();
 
-    /** Ledgers 7 and 8 in the first file, the only one that knows of the fence; a loss before it was settled. */
+    /**
+     * Writes ledgers 7 and 8 to the first file, which is the only one with the fence, and completes the handling of a
+     * loss.
+     */
     private void settle() {
         fixture.world.await(fixture.store.markSuspect(fixture.node.loop("main")));
         fixture.mustPut(7, 0, body(7, 0, 1, 100));
@@ -30,12 +33,14 @@ final class LateDamageTest {
 
     private void damage() {
         SimDisk disk = fixture.node.disk();
-        disk.rot(FIRST, 60); // the data
-        disk.rot(FIRST, disk.content(FIRST).length - 20); // the trailer
+        // Damage the data.
+        disk.rot(FIRST, 60);
+        // Damage the trailer.
+        disk.rot(FIRST, disk.content(FIRST).length - 20);
     }
 
     @Test
-    void anIndexThatIsMadeAnewForgetsNoFenceThatWasThere() {
+    void rebuildingTheIndexDoesNotSilentlyLoseAFence() {
         settle();
         fixture.crash();
         damage();
@@ -49,7 +54,7 @@ final class LateDamageTest {
     }
 
     @Test
-    void itIsSettledAsAnyOtherLoss() {
+    void lateDamageIsHandledLikeAnyOtherLoss() {
         settle();
         fixture.crash();
         damage();

@@ -9,7 +9,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class PacedFlushTest {
-    private static final int ENTRIES = 1900; // of 1 KiB: a little less than half of the write cache
+    // With 1 KiB each, these entries fill slightly less than half of the write cache.
+    private static final int ENTRIES = 1900;
     private static final Duration STEP = Duration.ofMillis(2);
 
     private final StoreFixture fixture =
@@ -18,7 +19,7 @@ final class PacedFlushTest {
     private int newsAsked;
 
     @Test
-    void whatFilledSlowlyIsWrittenInSmallPiecesWithPauses() {
+    void aCacheThatFilledSlowlyIsFlushedInSmallPiecesWithPauses() {
         fillSlowly();
         long begun = fixture.world.now();
         long before = fixture.node.disk().usedBytes();
@@ -30,15 +31,17 @@ final class PacedFlushTest {
             before = now;
         }
 
-        assertThat(largest).isLessThan(2 * 64 << 10); // the footer comes with the last piece
+        // The last piece also contains the footer.
+        assertThat(largest).isLessThan(2 * 64 << 10);
         assertThat(Duration.ofNanos(fixture.world.now() - begun)).isGreaterThan(Duration.ofMillis(400));
     }
 
     @Test
-    void aFlushGoesOnWithoutItsPausesOnceTheNextCachesFillFaster() {
+    void aFlushSpeedsUpWhenTheNextCacheFillsFaster() {
         fillSlowly();
         long begun = fixture.world.now();
-        put(ENTRIES / 3); // more than a quarter of what is being flushed, in no time
+        // Quickly add more than a quarter of the amount that is being flushed.
+        put(ENTRIES / 3);
 
         assertThat(fixture.world.runUntil(() -> fixture.released > 0, Duration.ofSeconds(5)))
                 .isTrue();
@@ -46,10 +49,11 @@ final class PacedFlushTest {
     }
 
     @Test
-    void cachesThatFillFastAreFlushedWithoutWaitingForNews() {
-        startWithNewsThatNeverCome();
+    void cachesThatFillQuicklyAreFlushedWithoutTheDeletionCheck() {
+        startWithAHangingDeletionCheck();
 
-        for (int step = 0; step < 100; step++) { // half of the cache in 200 ms, and each entry finds room
+        for (int step = 0; step < 100; step++) {
+            // Fill half of the cache in 200 ms. No entry may be rejected.
             put(ENTRIES / 20);
             fixture.world.runFor(Duration.ofMillis(10));
         }
@@ -59,8 +63,8 @@ final class PacedFlushTest {
     }
 
     @Test
-    void cachesThatFillSlowlyWaitAWhileForNews() {
-        startWithNewsThatNeverCome();
+    void cachesThatFillSlowlyWaitBrieflyForTheDeletionCheck() {
+        startWithAHangingDeletionCheck();
 
         while (fixture.released == 0) {
             put(1);
@@ -70,7 +74,7 @@ final class PacedFlushTest {
         assertThat(newsAsked).isOne();
     }
 
-    private void startWithNewsThatNeverCome() {
+    private void startWithAHangingDeletionCheck() {
         fixture.owners = 1;
         fixture.start().store.beforeFlush(caller -> {
             newsAsked++;
@@ -78,7 +82,7 @@ final class PacedFlushTest {
         });
     }
 
-    /** Fills the cache in 19 s until it is flushed. */
+    /** Fills the cache over 19 s, until a flush starts. */
     private void fillSlowly() {
         fixture.owners = 1;
         fixture.start();

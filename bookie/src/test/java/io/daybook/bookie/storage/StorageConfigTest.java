@@ -101,7 +101,7 @@ final class StorageConfigTest {
     }
 
     @Test
-    void refusesWhatCannotBe() {
+    void rejectsInvalidValues() {
         assertThatThrownBy(() -> new StorageConfig(List.of(), WRITE, READ, READ, READ, READ, Duration.ofSeconds(1)))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(

@@ -25,21 +25,24 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Crashes at every step, and damage to every file: nothing acknowledged is lost unnoticed, nothing wrong is served. */
+/**
+ * Injects a crash at every step, and damage into every file. No acknowledged data may be lost without being reported,
+ * and no wrong data may be served.
+ */
 final class StoreCrashTest {
     private static final Path ENTRIES = Path.of("/data/entries");
 
-    /** What may be left of an index that is never synced. */
+    /** The possible states of the index after a crash, given that it is never synced. */
     private enum IndexLeft {
         ALL,
         NOTHING,
         FIRST_FILES
     }
 
-    /** What was put, by ledger and entry. */
+    /** The latest body of each entry, keyed by ledger id and entry id. */
     private final Map<List<Long>, byte[]> expected = new LinkedHashMap<>();
 
-    /** What was put there before, if anything. */
+    /** The previous body of each entry that was rewritten. */
     private final Map<List<Long>, byte[]> earlier = new LinkedHashMap<>();
 
     private StoreFixture fixture(long seed) {
@@ -58,7 +61,7 @@ final class StoreCrashTest {
         }
     }
 
-    /** One flush that is done, and enough for two more files on the way. */
+    /** Returns a store with one completed flush, and enough cached entries for two more files. */
     private StoreFixture prepared(long seed) {
         StoreFixture fixture = fixture(seed);
         fixture.start();
@@ -153,7 +156,8 @@ final class StoreCrashTest {
         fixture.crash();
         for (Path file : files(fixture)) {
             int size = fixture.node.disk().content(file).length;
-            fixture.node.disk().rot(file, size - 40); // in the trailer
+            // Damage the trailer.
+            fixture.node.disk().rot(file, size - 40);
         }
         fixture.loseIndex();
         fixture.start();
@@ -164,17 +168,17 @@ final class StoreCrashTest {
     }
 
     @Test
-    void noFlippedBitIsServedOrTakenForAbsence() {
+    void noFlippedBitIsServedOrReportedAsAbsence() {
         flipBits(at -> at + 8 + at * 5 % 89);
     }
 
     @Tag("long")
     @Test
-    void norIsAnyOther() {
+    void noFlippedBitIsServedInALongSearch() {
         flipBits(at -> at + 1);
     }
 
-    /** @param next which bit follows; with and without an index, in turn */
+    /** Flips bits one at a time, alternately with and without an index. {@code next} selects the next bit. */
     private void flipBits(IntUnaryOperator next) {
         int damaged = 0;
         int harmless = 0;
@@ -197,7 +201,7 @@ final class StoreCrashTest {
                     fixture.loseIndex();
                 }
                 fixture.start();
-                boolean noticed = readsTheTruth(fixture);
+                boolean noticed = verifyReads(fixture);
                 damaged += noticed ? 1 : 0;
                 harmless += noticed ? 0 : 1;
             }
@@ -207,7 +211,7 @@ final class StoreCrashTest {
     }
 
     @Test
-    void bothManifestsLostIsDoubtNotAbsence() {
+    void losingBothManifestsMakesTheStoreSuspect() {
         StoreFixture fixture = prepared(5);
         fixture.flush();
         fixture.crash();
@@ -216,7 +220,7 @@ final class StoreCrashTest {
         fixture.loseIndex();
         fixture.start();
 
-        assertThat(readsTheTruth(fixture)).isTrue();
+        assertThat(verifyReads(fixture)).isTrue();
         expected.forEach(
                 (key, body) -> assertThat(fixture.bytes(key.get(0), key.get(1))).isEqualTo(body));
         assertThat(fixture.load(1234).suspect()).isTrue();
@@ -225,9 +229,9 @@ final class StoreCrashTest {
         assertThat(fixture.load(1234).suspect()).isTrue();
     }
 
-    /** As after the loss of two disks, when a third one comes back that had been away. */
+    /** Simulates the loss of two disks, followed by the return of a third disk with a stale manifest. */
     @Test
-    void anOldManifestAloneCostsNoNewerFiles() {
+    void aStaleManifestDoesNotCauseNewerFilesToBeDeleted() {
         StoreFixture fixture = prepared(6);
         Path kept = ENTRIES.resolve("kept");
         Path second = ENTRIES.resolve("entries.manifest-1");
@@ -241,7 +245,7 @@ final class StoreCrashTest {
         fixture.loseIndex();
         fixture.start();
 
-        assertThat(readsTheTruth(fixture)).as("files may be missing").isTrue();
+        assertThat(verifyReads(fixture)).as("files may be missing").isTrue();
         expected.forEach(
                 (key, body) -> assertThat(fixture.bytes(key.get(0), key.get(1))).isEqualTo(body));
     }
@@ -252,9 +256,9 @@ final class StoreCrashTest {
         return done;
     }
 
-    /** Random damage, no cap: what is answered is right or an error. */
+    /** With any amount of random damage, each read must return the right data or an error. */
     @Test
-    void damagedDisksNeverMakeItAnswerWrongly() {
+    void damagedDisksNeverCauseWrongResults() {
         for (int seed = 0; seed < 60; seed++) {
             StoreFixture fixture = prepared(seed);
             var random = fixture.world.random("damage");
@@ -278,13 +282,16 @@ final class StoreCrashTest {
             if (stopped) {
                 verify(fixture);
             } else {
-                readsTheTruth(fixture);
+                verifyReads(fixture);
             }
         }
     }
 
-    /** Fails if anything wrong is served, or an entry or fence is taken for absent; true if damage was noticed. */
-    private boolean readsTheTruth(StoreFixture fixture) {
+    /**
+     * Fails if wrong data is served, or if an entry or fence is reported as absent. Returns whether damage was
+     * detected.
+     */
+    private boolean verifyReads(StoreFixture fixture) {
         boolean noticed = fixture.store.suspect();
         for (Map.Entry<List<Long>, byte[]> entry : expected.entrySet()) {
             ReadOutcome outcome =
@@ -292,7 +299,7 @@ final class StoreCrashTest {
             if (outcome instanceof ReadOutcome.Found found) {
                 byte[] body = StoreFixture.take(found.body());
                 byte[] before = earlier.get(entry.getKey());
-                // Where the file with the newer copy is known to be lost, the older copy is all there is.
+                // If the file with the newer copy is known to be lost, serving the older copy is acceptable.
                 boolean older = fixture.store.suspect() && before != null && Arrays.equals(body, before);
                 assertThat(older || Arrays.equals(body, entry.getValue()))
                         .as("entry %s", entry.getKey())
@@ -336,7 +343,7 @@ final class StoreCrashTest {
         }
     }
 
-    /** An index that knows all but the last file. */
+    /** Returns an index that covers all files except the last. */
     private static EntryIndex firstFiles(EntryIndex kept) {
         EntryIndex first = EntryIndex.heap();
         long[] files = kept.files();

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A store in a simulated world, with a list as its journal: records stay until released, and all of them survive crashes. */
+/** An entry store in a simulation. Its journal is a list, whose records survive all crashes and stay until released. */
 final class StoreFixture {
     static final Path DATA = Path.of("/data");
 
@@ -35,11 +35,12 @@ final class StoreFixture {
     final ByteBufAllocator buffers = new UnpooledByteBufAllocator(false);
     final List<BookieException.Stopped> failures = new ArrayList<>();
 
-    /** One journalled record; the body is null where the kind has none. */
+    /** A journal record. The payload is null for kinds that have none. */
     record Logged(Kind kind, long ledgerId, long entryId, byte @Nullable [] payload) {}
 
     final List<Logged> journal = new ArrayList<>();
-    int released; // records before this are gone
+    // The index of the first journal record that has not been released.
+    int released;
     int owners = 2;
 
     EntryIndex index = EntryIndex.heap();
@@ -73,7 +74,7 @@ final class StoreFixture {
         return this;
     }
 
-    /** Opens, replays, flushes and releases, as a bookie does before it registers. */
+    /** Starts to open the store, replay the journal and flush, as a bookie does before it registers. */
     Promise<Void> startLater() {
         loops = new StoreLoops(node.loops("owner", owners), node.loop("flush"), node.loops("read", 2));
         metrics = new Metrics();
@@ -138,7 +139,7 @@ final class StoreFixture {
         return loops.owners().of(ledgerId);
     }
 
-    /** Puts an entry and journals it; false if there was no room. */
+    /** Puts an entry and journals it. Returns false if the write cache is full. */
     boolean put(long ledgerId, long entryId, byte[] body) {
         return on(ledgerId, () -> {
             boolean taken = store.put(ledgerId, entryId, Unpooled.wrappedBuffer(body), owner(ledgerId));
@@ -149,7 +150,7 @@ final class StoreFixture {
         });
     }
 
-    /** As {@link #put}, waiting for room. */
+    /** Puts an entry like {@link #put}, but waits for space in the write cache. */
     void mustPut(long ledgerId, long entryId, byte[] body) {
         while (!put(ledgerId, entryId, body)) {
             flush();
@@ -188,10 +189,11 @@ final class StoreFixture {
         world.runUntilIdle();
     }
 
-    /** Frees what can be freed; bytes. */
-    long compact(boolean hurried) {
-        Promise<Long> freed = store.compact(hurried, node.loop("main"));
-        world.runFor(Duration.ofMinutes(3)); // it waits for flushes
+    /** Runs compaction, and returns the number of bytes freed. */
+    long compact(boolean urgent) {
+        Promise<Long> freed = store.compact(urgent, node.loop("main"));
+        // Compaction waits for flushes.
+        world.runFor(Duration.ofMinutes(3));
         return world.await(freed);
     }
 
@@ -199,7 +201,7 @@ final class StoreFixture {
         return await(ledgerId, () -> store.read(ledgerId, entryId, owner(ledgerId)));
     }
 
-    /** The bytes of an entry, null if missing; fails if damaged. */
+    /** Returns the body of an entry, or null if it is missing. Fails if the entry is damaged. */
     byte @Nullable [] bytes(long ledgerId, long entryId) {
         ReadOutcome outcome = read(ledgerId, entryId);
         if (outcome instanceof ReadOutcome.Found found) {
@@ -217,7 +219,7 @@ final class StoreFixture {
                 .toList();
     }
 
-    /** Bodies of a strided read by id, which must be the ids asked for. */
+    /** Performs a strided read, checks that it returns the requested ids, and returns the bodies by id. */
     java.util.TreeMap<Long, byte[]> records(long ledgerId, long first, int stride, int countMax, long bytesMax) {
         StoredRecords found =
                 await(ledgerId, () -> store.readRecords(ledgerId, first, stride, countMax, bytesMax, owner(ledgerId)));
@@ -270,7 +272,7 @@ final class StoreFixture {
         node.restart();
     }
 
-    /** As after losing the index. */
+    /** Replaces the index with an empty one. */
     void loseIndex() {
         index = EntryIndex.heap();
     }
@@ -280,7 +282,7 @@ final class StoreFixture {
         world.runUntilIdle();
     }
 
-    /** The bytes of an entry that may share its memory with others. */
+    /** Returns the bytes of an entry whose buffer may be shared with other entries. */
     static byte[] takeShared(ByteBuf body) {
         byte[] bytes = new byte[body.readableBytes()];
         body.readBytes(bytes);
@@ -297,7 +299,10 @@ final class StoreFixture {
         return bytes;
     }
 
-    /** An entry as clients package it: header with LAC = id − 1, then {@code size} bytes made from {@code version}. */
+    /**
+     * Builds an entry as a client would: a header with LAC = id - 1, and {@code size} bytes derived from
+     * {@code version}.
+     */
     static byte[] body(long ledgerId, long entryId, int version, int size) {
         ByteBuf body = Unpooled.buffer(32 + size);
         body.writeLong(ledgerId).writeLong(entryId).writeLong(entryId - 1).writeLong(size);

@@ -15,7 +15,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Puts, reads, flushes, crashes and removals in any order, against maps. */
+/** Runs random sequences of puts, reads, flushes, crashes and deletions, and compares the store with a map. */
 final class StoreModelTest {
     private static final int LEDGERS = 4;
 
@@ -62,7 +62,7 @@ final class StoreModelTest {
     }
 
     @Property(tries = 150)
-    void keepsWhatAMapKeeps(@ForAll("steps") List<Step> steps, @ForAll long seed) {
+    void agreesWithAMap(@ForAll("steps") List<Step> steps, @ForAll long seed) {
         StoreFixture fixture = new StoreFixture(
                         new SimWorld(seed), StoreFixture.config(DataSize.kibibytes(192), DataSize.kibibytes(80)))
                 .start();

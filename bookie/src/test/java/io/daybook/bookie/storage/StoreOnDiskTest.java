@@ -39,7 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The same store on a real disk, with real threads and RocksDB. */
+/** Tests the entry store with a real disk, real threads and RocksDB. */
 final class StoreOnDiskTest {
     private static final int ENTRIES = 3000;
     private static final int LEDGERS = 8;
@@ -185,7 +185,7 @@ final class StoreOnDiskTest {
     }
 
     @Test
-    void opensWhatWasWrittenInAnotherLanguage() throws Exception {
+    void opensFilesWrittenInAnotherLocale() throws Exception {
         Locale before = Locale.getDefault();
         Locale persian = Locale.forLanguageTag("fa-IR-u-nu-arabext");
         try {
@@ -204,7 +204,7 @@ final class StoreOnDiskTest {
     }
 
     @Test
-    void findsFilesThatAreNamedInTheDigitsOfAnotherLanguage() throws Exception {
+    void findsFilesNamedWithNonAsciiDigits() throws Exception {
         putAll();
         stop();
         List<String> names = entryLogs();
@@ -238,9 +238,9 @@ final class StoreOnDiskTest {
         readAll();
     }
 
-    /** As after a disk was replaced: the files that it had are gone, here with some that are empty. */
+    /** Simulates a replaced disk: many listed files are missing, and some are empty. */
     @Test
-    void thousandsOfUnreadableFilesHoldUpNoCompaction() throws Exception {
+    void thousandsOfUnreadableFilesDoNotBlockCompaction() throws Exception {
         int files = 2000;
         writeFiles(files);
         List<String> names = entryLogs();
@@ -285,7 +285,7 @@ final class StoreOnDiskTest {
                 .containsExactly(looping.getFileName().toString());
     }
 
-    /** Writes so many ledgers into tiny files, and leaves the store stopped. */
+    /** Writes one tiny file for each of {@code files} ledgers, and stops the store. */
     private void writeFiles(int files) throws Exception {
         stop();
         StorageConfig usual = config;
@@ -295,7 +295,8 @@ final class StoreOnDiskTest {
                 usual.readCache(),
                 usual.readAhead(),
                 usual.indexCache(),
-                DataSize.bytes(100), // a ledger each
+                // Each file holds one ledger.
+                DataSize.bytes(100),
                 usual.flushInterval());
         start();
         for (long ledgerId = 0; ledgerId < files; ledgerId++) {

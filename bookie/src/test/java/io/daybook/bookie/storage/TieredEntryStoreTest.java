@@ -45,7 +45,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void putsWhatIsTooLargeForAChunkAndWhatIsEmpty() {
+    void storesOversizedAndEmptyEntries() {
         fixture.mustPut(7, 0, body(7, 0, 1, 100_000));
         fixture.mustPut(7, 1, new byte[0]);
         fixture.flush();
@@ -55,7 +55,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void knowsALedgerAgainAfterARestart() {
+    void keepsLedgerStateAcrossARestart() {
         byte[] packet = ByteBuffer.allocate(20).putLong(7).putLong(41).array();
         fixture.state(7, new StoredLedger(KEY, true, false, packet, -1, -1));
         fixture.mustPut(7, 5, body(7, 5, 1, 10));
@@ -109,7 +109,8 @@ final class TieredEntryStoreTest {
             fixture.mustPut(7, i, body(7, i, 1, 100));
         }
         fixture.flush();
-        assertThat(fixture.bytes(7, 20)).isEqualTo(body(7, 20, 1, 100)); // now it is in the read cache
+        // The entry is now in the read cache.
+        assertThat(fixture.bytes(7, 20)).isEqualTo(body(7, 20, 1, 100));
         fixture.mustPut(7, 20, body(7, 20, 2, 90));
         assertThat(fixture.bytes(7, 20)).isEqualTo(body(7, 20, 2, 90));
         fixture.flush();
@@ -127,7 +128,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void fetchesWholeStretchesBetweenEntriesThatAreInMemory() {
+    void fetchesWholeRangesBetweenCachedEntries() {
         for (int i = 0; i < 300; i++) {
             fixture.mustPut(7, i, body(7, i, 1, 100));
         }
@@ -148,7 +149,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void replaysWhatNoFlushHadWritten() {
+    void replaysUnflushedEntries() {
         for (int i = 0; i < 20; i++) {
             fixture.mustPut(7, i, body(7, i, 1, 50));
         }
@@ -178,11 +179,12 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void refusesAPutWhenBothCachesAreFullAndTakesItAfterTheFlush() {
+    void rejectsAPutWhenBothCachesAreFullAndAcceptsItAfterTheFlush() {
         int taken = 0;
         while (fixture.store.put(
                 7, taken, io.netty.buffer.Unpooled.wrappedBuffer(body(7, taken, 1, 1000)), fixture.owner(7))) {
-            taken++; // no loop runs meanwhile, so no flush does
+            // No loop runs during this, so no flush can free space.
+            taken++;
         }
 
         assertThat(taken).isBetween(50, 128);
@@ -206,7 +208,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aFlushWaitsWhileTheIndexHasNoRoom() {
+    void aFlushWaitsWhileTheIndexDiskIsFull() {
         AtomicBoolean full = new AtomicBoolean();
         StoreFixture store = new StoreFixture(2);
         store.index = ScarceIndex.open(full);
@@ -265,7 +267,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void batchesEndAtAHoleAtTheCountAndAtTheBytes() {
+    void batchesEndAtAGapOrAtTheCountOrSizeLimit() {
         for (int i = 0; i < 10; i++) {
             if (i != 5) {
                 fixture.mustPut(7, i, body(7, i, 1, 68));
@@ -284,7 +286,8 @@ final class TieredEntryStoreTest {
     @Test
     void recordsComeFromCachesAndFilesAlike() {
         for (int i = 0; i < 300; i++) {
-            if (i % 3 != 2) { // as a bookie has it of a striped ledger
+            if (i % 3 != 2) {
+                // Leave gaps, as a bookie has for a striped ledger.
                 fixture.mustPut(7, i, body(7, i, 1, 900));
                 fixture.mustPut(8, i, body(8, i, 1, 10));
             }
@@ -292,7 +295,8 @@ final class TieredEntryStoreTest {
                 fixture.flush();
             }
         }
-        fixture.mustPut(7, 30, body(7, 30, 2, 900)); // newer than what the file has
+        // This copy is newer than the one in the file.
+        fixture.mustPut(7, 30, body(7, 30, 2, 900));
         for (int round = 0; round < 3; round++) {
             TreeMap<Long, byte[]> third = fixture.records(7, 0, 3, 1000, 1 << 20);
             assertThat(third).hasSize(100);
@@ -315,7 +319,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void anAnswerOutlivesTheSegmentItWasReadFrom() {
+    void aResponseSurvivesTheEvictionOfItsBlock() {
         for (int i = 0; i < 1000; i++) {
             fixture.mustPut(7, i, body(7, i, 1, 1000));
             if (i % 50 == 49) {
@@ -325,7 +329,8 @@ final class TieredEntryStoreTest {
         StoredRecords early = fixture.await(7, () -> fixture.store.readRecords(7, 0, 1, 20, 1 << 20, fixture.owner(7)));
 
         for (int i = 0; i < 1000; i += 20) {
-            assertThat(fixture.records(7, i, 1, 20, 1 << 20)).hasSize(20); // pushes the first out of the cache
+            // These reads evict the first block from the cache.
+            assertThat(fixture.records(7, i, 1, 20, 1 << 20)).hasSize(20);
         }
 
         List<ByteBuf> bodies = early.bodies();
@@ -336,7 +341,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void anAnswerSharesASegmentOnlyIfItHasMuchOfIt() {
+    void aResponseSharesABlockOnlyIfItUsesMuchOfIt() {
         StoreFixture large = new StoreFixture(
                         new SimWorld(5), StoreFixture.config(DataSize.mebibytes(8), DataSize.mebibytes(8)))
                 .start();
@@ -344,7 +349,8 @@ final class TieredEntryStoreTest {
             large.mustPut(7, i, body(7, i, 1, 5000));
         }
         large.flush();
-        assertThat(large.records(7, 0, 1, 100, 1 << 20)).hasSize(100); // from now on a segment is in memory
+        // After this read, the block is in the read cache.
+        assertThat(large.records(7, 0, 1, 100, 1 << 20)).hasSize(100);
 
         assertThat(memoryBehind(large, 1)).isLessThan(20_000);
         assertThat(memoryBehind(large, 60)).isGreaterThan(300_000);
@@ -368,7 +374,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void recordsEndBeforeADamagedBlockAndAnAnswerThatBeginsThereFails() {
+    void aReadEndsBeforeADamagedBlockAndFailsIfItStartsThere() {
         StoreFixture large = new StoreFixture(
                         new SimWorld(5), StoreFixture.config(DataSize.mebibytes(8), DataSize.mebibytes(8)))
                 .start();
@@ -378,7 +384,8 @@ final class TieredEntryStoreTest {
                 large.flush();
             }
         }
-        large.node.disk().rot(Path.of("/data/entries/entries-000000000001.log"), 70_000); // in the second block
+        // Damage the second block.
+        large.node.disk().rot(Path.of("/data/entries/entries-000000000001.log"), 70_000);
 
         TreeMap<Long, byte[]> before = large.records(7, 0, 1, 1000, 1 << 20);
 
@@ -390,7 +397,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void forgetsARemovedLedgerAtOnceAndForGood() {
+    void removesALedgerImmediatelyAndPermanently() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.fence(7);
         fixture.flush();
@@ -414,7 +421,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void stopsForGoodAfterAFailedSync() {
+    void stopsPermanentlyAfterAFailedSync() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.node.disk().failNextSync("I/O error");
 
@@ -430,7 +437,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aDiskThatHasRoomAgainWhenItIsLookedAtWasFullAllTheSame() {
+    void aDiskFullErrorIsRetriedEvenIfSpaceWasFreedMeanwhile() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.node.disk().fullForNextWrite();
 
@@ -443,7 +450,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aStartDeletesWhatAFlushThatBeganAgainCouldNotDelete() {
+    void aStartDeletesTheLeftoversOfARestartedFlush() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.node.disk().fullForNextWrite();
         assertThatThrownBy(fixture::flush).isInstanceOf(BookieException.Overloaded.class);
@@ -467,7 +474,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void answersDamagedForAMissingFileNeverMissing() {
+    void reportsEntriesOfAMissingFileAsDamagedNotAbsent() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.flush();
         Path file = Path.of("/data/entries/entries-000000000001.log");
@@ -475,7 +482,8 @@ final class TieredEntryStoreTest {
         fixture.world.await(fixture.node.disk().syncDirectory(file.getParent(), fixture.node.loop("main")));
 
         assertThat(fixture.read(7, 0)).isInstanceOf(ReadOutcome.Damaged.class);
-        assertThat(fixture.bytes(7, 1)).isNull(); // the index is whole: it knows that there is none
+        // The index is intact, so it knows that this entry does not exist.
+        assertThat(fixture.bytes(7, 1)).isNull();
         fixture.crash();
         fixture.loseIndex();
         fixture.start();
@@ -486,7 +494,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void othersAreServedWhileSuspectLedgersAreLookedForAmongMany() {
+    void readsProceedDuringALongListingOfSuspectLedgers() {
         for (Loop owner : fixture.loops.owners().all()) {
             owner.execute(() -> LongStream.range(0, 20_000)
                     .filter(ledger -> fixture.owner(ledger) == owner)
@@ -497,7 +505,8 @@ final class TieredEntryStoreTest {
         fixture.flush();
 
         var suspects = fixture.store.suspects(-1, 5, fixture.node.loop("main"));
-        fixture.load(0); // on each of the two read loops
+        // Load one ledger on each of the two read loops.
+        fixture.load(0);
         fixture.load(1);
 
         assertThat(suspects.isDone()).isFalse();
@@ -505,7 +514,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void distrustOutlivesRestarts() {
+    void theSuspectFlagSurvivesRestarts() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.world.await(fixture.store.markSuspect(fixture.node.loop("main")));
         fixture.flush();

@@ -12,7 +12,7 @@ class AuditLogTest {
     private final AuditLog audit = new AuditLog(lines::add);
 
     @Test
-    void denialsAreSaidAFewTimesAndCounted() {
+    void rateLimitsDenialsAndCountsTheSuppressedOnes() {
         for (int i = 0; i < 1_000; i++) {
             audit.denied("client/app", "10.0.0.9:4", "READ ledger=7", i);
         }
@@ -24,7 +24,7 @@ class AuditLogTest {
     }
 
     @Test
-    void whatAStrangerSendsStaysOnOneLine() {
+    void untrustedInputStaysOnOneLine() {
         audit.denied("a\ndenied identity=b", "10.0.0.9:4", "x".repeat(10_000), 0);
 
         assertThat(lines.get(0)).startsWith("denied identity=a?denied").hasSizeLessThan(700);

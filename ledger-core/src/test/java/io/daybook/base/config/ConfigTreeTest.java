@@ -14,7 +14,7 @@ final class ConfigTreeTest {
     private static final DataSize MAX = DataSize.mebibytes(64);
     private static final DataSize DEFAULT = DataSize.kibibytes(512);
 
-    /** What a journal would read. */
+    /** Sample settings, modelled on those of the journal. */
     private record Journal(
             Path directory, DataSize groupSizeMax, Duration pause, int files, boolean sync, String name) {
 
@@ -65,7 +65,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void aFlagBeatsTheEnvironmentWhichBeatsTheFile() {
+    void aFlagOverridesTheEnvironmentWhichOverridesTheFile() {
         ConfigTree.Builder all = file().value("bookie.journal.directory", "/file", 3)
                 .value("bookie.journal.files", "1", 4)
                 .value("bookie.journal.group-size-max", "4KiB", 5)
@@ -115,7 +115,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void namesTheNearestKeyAlsoInAnotherSection() {
+    void suggestsTheNearestKeyEvenInAnotherSection() {
         assertThat(problems(file().value("bookie.jurnal.files", "1", 3)))
                 .containsExactly(
                         "daybook.yaml:3: unknown key 'bookie.jurnal.files'; did you mean 'bookie.journal.files'?");
@@ -127,7 +127,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void tellsSectionsFromValues() {
+    void distinguishesSectionsFromValues() {
         assertThat(problems(ConfigTree.builder("f").value("bookie.journal", "fast", 1)))
                 .containsExactly("f:1: 'bookie.journal' is a section with keys of its own and takes no value");
         assertThat(problems(file().section("bookie.journal.files", 3).value("bookie.journal.files.max", "1", 4)))
@@ -167,7 +167,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void reportsWhatOnlyAComparisonShows() {
+    void reportsProblemsDetectedByTheCaller() {
         ConfigTree tree = ConfigTree.builder("f").value("queue", "1KiB", 7).build();
         tree.size("queue", DEFAULT, DataSize.bytes(0), MAX);
 
@@ -222,7 +222,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void readsValuesAsFilesOfVariablesAndEditorsLeaveThem() {
+    void toleratesQuotesAndSpacesFromEnvironmentFilesAndEditors() {
         ConfigTree tree = file().value("bookie.journal.group-size-max", "512\u00a0KiB", 4)
                 .value("bookie.journal.sync", "False", 5)
                 .environment(Map.of(
@@ -242,7 +242,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void saysThatNothingStandsBehindAColon() {
+    void reportsAKeyWithoutAValue() {
         ConfigTree tree =
                 ConfigTree.builder("f").section("a", 1).section("b", 2).build();
 
@@ -256,7 +256,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void refusesNamesWithWhatNobodySees() {
+    void rejectsNamesWithInvisibleCharacters() {
         assertThat(problems(file().value("bookie.journal.directory", "\u201c/data\u201d", 3)
                         .value("bookie.journal.name", "fa\u200bst", 4)))
                 .containsExactly(
@@ -265,7 +265,7 @@ final class ConfigTreeTest {
                                 + " space); type it again");
     }
 
-    /** Problems other than that no directory was named. */
+    /** Returns all problems except the one about the missing directory. */
     private static List<String> problems(ConfigTree.Builder builder) {
         ConfigTree tree = builder.build();
         read(tree);

@@ -20,7 +20,7 @@ final class DataSizeTest {
     }
 
     @Test
-    void saysWhatToWriteInstead() {
+    void errorsDescribeTheExpectedForm() {
         refuses("512KB", "did you mean KiB?");
         refuses("512k", "did you mean KiB?");
         refuses("5mib", "did you mean MiB?");
@@ -35,7 +35,7 @@ final class DataSizeTest {
     }
 
     @Property(tries = 500)
-    void readsWhatItWrites(@ForAll @LongRange(min = 0) long bytes) {
+    void roundTrips(@ForAll @LongRange(min = 0) long bytes) {
         assertThat(DataSize.parse(DataSize.bytes(bytes).toString())).isEqualTo(DataSize.bytes(bytes));
     }
 

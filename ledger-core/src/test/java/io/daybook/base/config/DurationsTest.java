@@ -23,7 +23,7 @@ final class DurationsTest {
     }
 
     @Test
-    void saysWhatToWriteInstead() {
+    void errorsDescribeTheExpectedForm() {
         refuses("10", "the unit is missing");
         refuses("10m", "did you mean min?");
         refuses("10sec", "did you mean s?");
@@ -45,7 +45,7 @@ final class DurationsTest {
     }
 
     @Property(tries = 500)
-    void readsWhatItWrites(@ForAll @LongRange(min = 0) long nanos) {
+    void roundTrips(@ForAll @LongRange(min = 0) long nanos) {
         assertThat(Durations.parse(Durations.format(Duration.ofNanos(nanos)))).isEqualTo(Duration.ofNanos(nanos));
     }
 

@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Test;
 final class CheckTest {
 
     @Test
-    void passesWhatHolds() {
+    void passesIfTheConditionHolds() {
         Check.argument(true, "never said");
         Check.state(true, "never said");
     }
 
     @Test
-    void tellsACallersMistakeFromABugOfOurs() {
+    void distinguishesInvalidArgumentsFromBrokenInvariants() {
         assertThatThrownBy(() -> Check.argument(false, "the size is %d", 7))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("the size is 7");

@@ -13,7 +13,7 @@ import org.awaitility.Awaitility;
 public final class Awaiting {
     private Awaiting() {}
 
-    /** The value of {@code stage}, or its failure, unwrapped; fails after 30 s. */
+    /** Returns the value of {@code stage}, or throws its unwrapped failure. Fails after 30 s. */
     public static <T> T real(CompletionStage<T> stage) {
         try {
             return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class HandOverTest {
 
     @Test
-    void whatIsHandedOverComesOutInOrderWithOneWakeUp() {
+    void deliversItemsInOrderWithOneWakeUp() {
         try (ThreadLoop loop = ThreadLoop.start("db-taker", SystemClock.INSTANCE)) {
             HandOver<Integer> handOver = new HandOver<>(loop);
 
@@ -27,7 +27,7 @@ final class HandOverTest {
     }
 
     @Test
-    void closesOnlyWhenEmptyUnlessItMust() {
+    void closesOnlyWhenEmptyUnlessForced() {
         try (ThreadLoop loop = ThreadLoop.start("db-taker", SystemClock.INSTANCE)) {
             HandOver<Integer> calm = new HandOver<>(loop);
             calm.put(1);

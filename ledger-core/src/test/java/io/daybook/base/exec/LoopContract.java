@@ -11,16 +11,18 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Loop} does, real or simulated. */
+/** The tests that every {@link Loop} must pass, whether real or simulated. */
 public abstract class LoopContract {
 
-    /** The loop under test; the same one throughout a test. */
+    /** Returns the loop under test, which is the same throughout a test. */
     protected abstract Loop loop();
 
-    /** One more loop of the same kind. */
+    /** Returns a second loop of the same kind. */
     protected abstract Loop otherLoop();
 
-    /** Lets the world go on until {@code stage} has completed; returns its value or throws its failure, unwrapped. */
+    /**
+     * Waits, or runs the simulation, until {@code stage} completes. Returns its value or throws its unwrapped failure.
+     */
     protected abstract <T> T await(CompletionStage<T> stage);
 
     /** Closes {@link #loop()}. */
@@ -66,7 +68,7 @@ public abstract class LoopContract {
     }
 
     @Test
-    void knowsItsOwnTasks() {
+    void inLoopIsTrueOnlyInItsOwnTasks() {
         List<Boolean> inside = new ArrayList<>();
 
         await(onLoop(() -> {
@@ -120,7 +122,7 @@ public abstract class LoopContract {
     }
 
     @Test
-    void forgetsACancelledTimer() {
+    void doesNotRunACancelledTimer() {
         List<String> seen = new ArrayList<>();
         CompletableFuture<Void> last = new CompletableFuture<>();
 
@@ -136,7 +138,7 @@ public abstract class LoopContract {
     }
 
     @Test
-    void acceptsTimersAndTheirCancellationFromElsewhere() {
+    void acceptsTimersAndCancellationsFromOtherThreads() {
         List<String> seen = new ArrayList<>();
         CompletableFuture<Void> last = new CompletableFuture<>();
 
@@ -154,7 +156,7 @@ public abstract class LoopContract {
     }
 
     @Test
-    void runsAfterPassOnceAndAfterTheTaskThatAsked() {
+    void runsAnAfterPassTaskOnceAfterTheTaskThatRegisteredIt() {
         List<String> seen = new ArrayList<>();
 
         await(onLoop(() -> {
@@ -168,7 +170,7 @@ public abstract class LoopContract {
     }
 
     @Test
-    void runsWhatAfterPassAsksForInTheSamePass() {
+    void runsNestedAfterPassTasksInTheSamePass() {
         List<String> seen = new ArrayList<>();
 
         await(onLoop(() -> loop().afterPass(() -> {
@@ -181,12 +183,12 @@ public abstract class LoopContract {
     }
 
     @Test
-    void refusesAfterPassFromElsewhere() {
+    void rejectsAfterPassFromOtherThreads() {
         assertThatThrownBy(() -> loop().afterPass(() -> {})).isInstanceOf(RuntimeException.class);
     }
 
     @Test
-    void completesAPromiseOnItselfWhoeverCompletesIt() {
+    void completesAPromiseOnTheLoopFromAnyThread() {
         CompletableFuture<Boolean> inLoop = new CompletableFuture<>();
         Promise<String> promise = loop().promise();
         promise.thenAccept(value -> inLoop.complete(loop().inLoop()));

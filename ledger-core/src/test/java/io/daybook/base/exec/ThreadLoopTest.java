@@ -73,7 +73,7 @@ final class ThreadLoopTest extends LoopContract {
     }
 
     @Test
-    void tellsItsFailureHandlerAndStopsWhenATaskThrows() {
+    void callsItsFailureHandlerAndStopsWhenATaskThrows() {
         CompletableFuture<Throwable> told = new CompletableFuture<>();
         IllegalStateException bug = new IllegalStateException("a bug");
         ThreadLoop failing =
@@ -89,7 +89,7 @@ final class ThreadLoopTest extends LoopContract {
     }
 
     @Test
-    void whoWaitsForItWhenItEndsIsTold() {
+    void failsPendingPromisesWhenItStops() {
         ThreadLoop failing = ThreadLoop.start("db-failing-0", SystemClock.INSTANCE, (name, failure) -> {});
         Promise<String> atABug = failing.promise();
         Promise<String> atTheClose = loop.promise();
@@ -113,7 +113,7 @@ final class ThreadLoopTest extends LoopContract {
     }
 
     @Test
-    void keepsNothingOfPromisesThatAreDone() {
+    void doesNotRetainCompletedPromises() {
         CompletableFuture<Void> all = new CompletableFuture<>();
         List<java.lang.ref.WeakReference<Promise<byte[]>>> made = new ArrayList<>();
         for (int i = 0; i < 100; i++) {

@@ -18,7 +18,8 @@ final class ThreadLoopTimersTest {
     @Property(tries = 100)
     void runsTimersSoonestFirstAndEqualsInTheirOrder(
             @ForAll @Size(max = 100) List<@IntRange(max = 30) Integer> delays, @ForAll long zero) {
-        AtomicLong nanos = new AtomicLong(zero); // wherever the clock begins: its numbers may overflow
+        // The clock's origin is arbitrary, so its value may overflow.
+        AtomicLong nanos = new AtomicLong(zero);
         List<Integer> expected = new ArrayList<>();
         List<Integer> seen = new ArrayList<>();
         CompletableFuture<Void> all = new CompletableFuture<>();
@@ -39,7 +40,8 @@ final class ThreadLoopTimersTest {
             });
             Awaiting.real(all);
         }
-        expected.sort(Comparator.comparing(delays::get)); // stable
+        // The sort is stable, so equal delays keep their order.
+        expected.sort(Comparator.comparing(delays::get));
 
         assertThat(seen).containsExactlyElementsOf(expected);
     }

@@ -27,10 +27,11 @@ final class LastMinuteTest {
     private final LastMinute recent = new LastMinute(metrics, clock);
 
     @Test
-    void forgetsWhatWasBefore() {
+    void ignoresValuesOlderThanAMinute() {
         syncs.record(9_000_000_000L);
         entries.add(1_000_000);
-        for (int i = 0; i < 12; i++) { // two minutes
+        for (int i = 0; i < 12; i++) {
+            // This covers two minutes.
             pass(10);
             entries.add(50);
             syncs.record(1_000_000);
@@ -43,13 +44,13 @@ final class LastMinuteTest {
     }
 
     @Test
-    void knowsNothingOfNoTime() {
+    void isEmptyBeforeAnyTimeHasPassed() {
         assertThat(recent.perSecond(series(0))).isZero();
         assertThat(recent.durations(series(1)).quantileNanos(0.99)).isZero();
     }
 
     @Test
-    void tellsOfSlowCallsOnceAndOfTheirEnd() {
+    void reportsTheStartAndEndOfSlowCalls() {
         Gauge slow = metrics.gauge("daybook.test.slow");
         List<String> told = new ArrayList<>();
         SlowCalls calls = new SlowCalls(slow, "syncs");
@@ -75,7 +76,7 @@ final class LastMinuteTest {
         now += TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    /** By name. */
+    /** Returns a series by its position in the order of names. */
     private Metrics.Series series(int place) {
         return metrics.series().get(place);
     }

@@ -13,7 +13,7 @@ final class MetricsTest {
     private final Metrics metrics = new Metrics();
 
     @Test
-    void addsUpTheMetersOfOneName() {
+    void sumsMetricsWithTheSameName() {
         Counter first = metrics.counter("daybook.test.entries", "journal", "0");
         Counter second = metrics.counter("daybook.test.entries", "journal", "0");
         Counter other = metrics.counter("daybook.test.entries", "journal", "1");
@@ -59,13 +59,13 @@ final class MetricsTest {
     }
 
     @Test
-    void hasNoQuantileOfNothing() {
+    void anEmptyTimerHasZeroQuantiles() {
         assertThat(metrics.timer("daybook.test.seconds").read().quantileNanos(0.99))
                 .isZero();
     }
 
     @Test
-    void refusesHalfATag() {
+    void rejectsATagWithoutAValue() {
         assertThatThrownBy(() -> metrics.counter("daybook.test.entries", "journal"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("daybook.test.entries");

@@ -20,19 +20,21 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Disk} does while nothing fails. */
+/** The tests that every {@link Disk} must pass in the absence of failures. */
 public abstract class DiskContract {
 
-    /** The disk under test. */
+    /** Returns the disk under test. */
     protected abstract Disk disk();
 
-    /** The loop that asks and owns the files. */
+    /** Returns the loop that calls the disk and owns the files. */
     protected abstract Loop loop();
 
-    /** An empty directory, or one that does not exist yet. */
+    /** Returns a directory that is empty or does not exist yet. */
     protected abstract Path directory();
 
-    /** Lets the world go on until {@code stage} has completed; returns its value or throws its failure, unwrapped. */
+    /**
+     * Waits, or runs the simulation, until {@code stage} completes. Returns its value or throws its unwrapped failure.
+     */
     protected abstract <T> T await(CompletionStage<T> stage);
 
     @BeforeEach
@@ -65,7 +67,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void performsTheOperationsOfAFileInTheOrderTheyWereAskedFor() {
+    void performsTheOperationsOfAFileInSubmissionOrder() {
         DiskFile file = create("a");
         ByteBuf into = Unpooled.buffer();
 
@@ -120,7 +122,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void knowsItsSizeAndCutsIt() {
+    void reportsItsSizeAndTruncates() {
         DiskFile file = create("a");
         on(() -> file.write(0, text("0123456789")));
         assertThat(on(file::size)).isEqualTo(10L);
@@ -135,7 +137,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void preallocatesZerosAndKeepsWhatIsThere() {
+    void preallocatesZerosAndKeepsExistingData() {
         DiskFile file = create("a");
         on(() -> file.write(0, text("start")));
 
@@ -211,14 +213,14 @@ public abstract class DiskContract {
     }
 
     @Test
-    void opensNoFileThatIsNotThere() {
+    void failsToOpenAMissingFile() {
         assertThatThrownBy(() -> on(() -> disk().open(path("absent"), Access.READ_WRITE, loop())))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("absent");
     }
 
     @Test
-    void createsNoFileInADirectoryThatIsNotThere() {
+    void failsToCreateAFileInAMissingDirectory() {
         assertThatThrownBy(() -> on(() -> disk().create(directory().resolve("absent/a"), Access.READ_WRITE, loop())))
                 .isInstanceOf(NoSuchFileException.class);
     }
@@ -241,7 +243,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void renamesNoFileThatIsNotThere() {
+    void failsToRenameAMissingFile() {
         assertThatThrownBy(() -> on(() -> disk().rename(path("absent"), path("b"), loop())))
                 .isInstanceOf(NoSuchFileException.class);
     }
@@ -259,14 +261,14 @@ public abstract class DiskContract {
     }
 
     @Test
-    void deletesNoDirectoryThatHoldsSomething() {
+    void failsToDeleteANonEmptyDirectory() {
         on(() -> disk().createDirectories(path("d/e"), loop()));
 
         assertThatThrownBy(() -> on(() -> disk().delete(path("d"), loop()))).isInstanceOf(IOException.class);
     }
 
     @Test
-    void goesOnReadingAFileThatWasDeleted() {
+    void keepsReadingAnOpenFileAfterItIsDeleted() {
         DiskFile file = create("a");
         on(() -> file.write(0, text("still here")));
 
@@ -289,7 +291,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void hasRoom() {
+    void reportsFreeSpace() {
         Disk.Space space = on(() -> disk().space(directory(), loop()));
 
         assertThat(space.total()).isPositive();
@@ -313,9 +315,9 @@ public abstract class DiskContract {
         files.forEach(this::close);
     }
 
-    // ---- what the tests are made of
+    // ---- helpers
 
-    /** Asks on the loop, and waits for the answer. */
+    /** Starts an operation on the loop, and waits for its result. */
     protected final <T> T on(Supplier<? extends CompletionStage<T>> question) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         loop().execute(() -> {
@@ -365,7 +367,7 @@ public abstract class DiskContract {
         return on(() -> disk().list(directory(), loop()));
     }
 
-    /** A buffer whose address is a multiple of its size, as direct access wants it. */
+    /** Returns a buffer whose address is a multiple of its size, as direct I/O requires. */
     private static ByteBuf aligned(int size, byte fill) {
         ByteBuf whole = Unpooled.directBuffer(2 * size);
         int from = whole.hasMemoryAddress() ? (int) ((size - whole.memoryAddress() % size) % size) : 0;

@@ -6,10 +6,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Entropy} does. */
+/** The tests that every {@link Entropy} must pass. */
 public abstract class EntropyContract {
 
-    /** The source under test. */
+    /** Returns the source under test. */
     protected abstract Entropy entropy();
 
     @Test

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Host} does. */
+/** The tests that every {@link Host} must pass. */
 public abstract class HostContract {
 
-    /** The host of the process as it is now. */
+    /** Returns the host of the current process. */
     protected abstract Host host();
 
-    /** Ends the process and starts it again; {@link #host} is then the new one's. */
+    /** Restarts the process, after which {@link #host} returns the host of the new process. */
     protected abstract void restart();
 
-    /** The status the last process ended with by itself, or -1. */
+    /** Returns the status with which the last process exited, or -1 if it did not call exit. */
     protected abstract int exitStatus();
 
     @Test

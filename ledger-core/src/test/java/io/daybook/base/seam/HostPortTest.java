@@ -16,21 +16,21 @@ final class HostPortTest {
     }
 
     @Test
-    void readsWhatItWrites() {
+    void roundTrips() {
         for (String text : new String[] {"b1:1", "[::1]:65535", "10.0.0.1:3181"}) {
             assertThat(HostPort.parse(text)).hasToString(text);
         }
     }
 
     @Test
-    void refusesWhatIsNeither() {
+    void rejectsMalformedAddresses() {
         for (String text : new String[] {"", "b1", ":3181", "b1:", "b1:x", "b1:-1", "b1:65536"}) {
             assertThatThrownBy(() -> HostPort.parse(text)).as(text).isInstanceOf(IllegalArgumentException.class);
         }
     }
 
     @Test
-    void knowsWhatOnlyThisMachineReaches() {
+    void recognizesLoopbackAddresses() {
         assertThat(List.of("localhost", "127.0.0.1", "127.8.0.1", "::1"))
                 .allMatch(host -> new HostPort(host, 1).isLoopback());
         assertThat(List.of("0.0.0.0", "::", "10.0.0.1", "127.0.0.1.example", "b1"))

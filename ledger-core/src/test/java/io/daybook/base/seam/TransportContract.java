@@ -15,32 +15,39 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Transport} does. Frames are released by whoever ends up with them; leaks are for the leak detector. */
+/**
+ * The tests that every {@link Transport} must pass. The last owner of a frame releases it, and Netty's leak detector
+ * finds any leaks.
+ */
 public abstract class TransportContract {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** The transport that listens, with a frame limit of {@link #frameSizeMax()}. */
+    /** Returns the listening transport, whose frame limit is {@link #frameSizeMax()}. */
     protected abstract Transport server();
 
-    /** The transport that connects, with a frame limit of {@link #frameSizeMax()}. */
+    /** Returns the connecting transport, whose frame limit is {@link #frameSizeMax()}. */
     protected abstract Transport client();
 
-    /** A loop of the listening side. */
+    /** Returns a loop of the listening side. */
     protected abstract Loop serverLoop();
 
-    /** A loop of the connecting side. */
+    /** Returns a loop of the connecting side. */
     protected abstract Loop clientLoop();
 
-    /** Lets the world go on until {@code stage} has completed; returns its value or throws its failure, unwrapped. */
+    /**
+     * Waits, or runs the simulation, until {@code stage} completes. Returns its value or throws its unwrapped failure.
+     */
     protected abstract <T> T await(CompletionStage<T> stage);
 
-    /** The largest frame with its length, in bytes; at least 1 MiB, so that back-pressure can be felt below it. */
+    /**
+     * Returns the maximum frame size including the length prefix. It must be at least 1 MiB, to trigger back-pressure.
+     */
     protected abstract int frameSizeMax();
 
-    /** Where to listen: any free port. */
+    /** Returns an address with port 0, to listen on any free port. */
     protected abstract HostPort anyAddress();
 
-    /** How the client reaches a listener that was bound to {@code bound}. */
+    /** Returns the address at which the client reaches a listener that is bound to {@code bound}. */
     protected HostPort reach(HostPort bound) {
         return bound;
     }
@@ -125,7 +132,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void tellsTheOtherSideOfAnOrderlyCloseAfterWhatWasSent() {
+    void deliversAGracefulCloseAfterTheFramesSentBeforeIt() {
         Peer listening = new Peer(false);
         Peer caller = new Peer(false);
         Conn conn = connect(listen(listening), caller);
@@ -134,7 +141,8 @@ public abstract class TransportContract {
             for (int i = 0; i < 50; i++) {
                 conn.send(text("last words"));
             }
-            conn.loop().execute(conn::close); // after the pass that sent them
+            // Close after the pass that sent the frames.
+            conn.loop().execute(conn::close);
         });
 
         assertThat(await(listening.closed)).isEqualTo("in order");
@@ -143,7 +151,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void closingTwiceOrFromElsewhereIsHarmless() {
+    void closingTwiceOrFromAnotherThreadIsHarmless() {
         Peer listening = new Peer(false);
         Peer caller = new Peer(false);
         Conn conn = connect(listen(listening), caller);
@@ -181,7 +189,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void anExceptionThatLeavesTheHandlerClosesTheConnection() {
+    void anExceptionFromTheHandlerClosesTheConnection() {
         Peer listening = new Peer(false) {
             @Override
             public void onFrame(Conn conn, ByteBuf frame) {
@@ -199,7 +207,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void stopsTheSenderOfAPeerThatDoesNotReadAndLetsItGoOn() {
+    void appliesBackPressureUntilThePeerReadsAgain() {
         Peer listening = new Peer(false);
         listening.readFromTheStart = false;
         Peer caller = new Peer(false);
@@ -208,19 +216,19 @@ public abstract class TransportContract {
         int[] sent = new int[1];
         int size = 64 << 10;
 
-        onClient(
-                new Runnable() { // sends until told to stop, a frame per pass
-                    @Override
-                    public void run() {
-                        if (conn.writable() && sent[0] < 2_000) {
-                            conn.send(Unpooled.buffer(size).writeZero(size));
-                            sent[0]++;
-                            conn.loop().execute(this);
-                        } else {
-                            stopped.complete(null);
-                        }
-                    }
-                });
+        onClient(new Runnable() {
+            // Sends one frame per pass until the connection is not writable.
+            @Override
+            public void run() {
+                if (conn.writable() && sent[0] < 2_000) {
+                    conn.send(Unpooled.buffer(size).writeZero(size));
+                    sent[0]++;
+                    conn.loop().execute(this);
+                } else {
+                    stopped.complete(null);
+                }
+            }
+        });
         await(stopped);
 
         assertThat(sent[0]).as("frames of 64 KiB until the sender was stopped").isLessThan(2_000);
@@ -233,7 +241,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void failsToConnectWhereNobodyListens() {
+    void failsToConnectWithoutAListener() {
         Transport.Listener listener = listen(new Peer(false));
         HostPort there = reach(listener.address());
         listener.close();
@@ -286,7 +294,7 @@ public abstract class TransportContract {
         assertThat(listen(new Peer(false)).address().port()).isPositive();
     }
 
-    // ---- what the tests are made of
+    // ---- helpers
 
     private Transport.Listener listen(Peer peer) {
         return await(server().listen(
@@ -337,7 +345,7 @@ public abstract class TransportContract {
         return Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
     }
 
-    /** A handler that remembers; fields are read by the test only after a future it waited for. */
+    /** A handler that records events. The test reads its fields only after it has waited for a future. */
     private static class Peer implements ConnHandler {
         final CompletableFuture<Conn> connected = new CompletableFuture<>();
         final CompletableFuture<String> closed = new CompletableFuture<>();

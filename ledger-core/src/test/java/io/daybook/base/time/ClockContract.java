@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Clock} does. */
+/** The tests that every {@link Clock} must pass. */
 public abstract class ClockContract {
 
-    /** The clock under test. */
+    /** Returns the clock under test. */
     protected abstract Clock clock();
 
-    /** Lets a little of the clock's time pass. */
+    /** Advances the clock a little, or waits for it to advance. */
     protected abstract void pass();
 
     @Test

@@ -16,13 +16,13 @@ import java.util.Base64;
 import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 
-/** An authority for tests: makes certificates as {@code daybook tls init} does, and wrong ones on purpose. */
+/** A certificate authority for tests. It issues certificates like {@code daybook tls init}, and also invalid ones. */
 public final class TestAuthority {
     private final Path folder;
     private final X509Bundle own;
     private final Path file;
 
-    /** A new one that keeps its files in {@code folder}. */
+    /** Creates an authority that stores its files in {@code folder}. */
     public TestAuthority(Path folder, String name) {
         this.folder = folder;
         try {
@@ -37,7 +37,7 @@ public final class TestAuthority {
         }
     }
 
-    /** The certificate to trust. */
+    /** Returns the file with the CA certificate. */
     public Path file() {
         return file;
     }
@@ -46,17 +46,20 @@ public final class TestAuthority {
         return own;
     }
 
-    /** What a good peer has, such as {@code bookie/b1}, on this machine. */
+    /** Returns a valid configuration for a peer on this machine, such as {@code bookie/b1}. */
     public TlsConfig peer(String name) {
         return TlsConfig.of(issue(name, builder -> builder), file);
     }
 
-    /** Key and certificate of a peer on this machine, changed by {@code change}; its file replaces one of the same name in one step. */
+    /**
+     * Issues a key and certificate for a peer on this machine, customized by {@code change}. An existing file for the
+     * same name is replaced atomically.
+     */
     public Path issue(String name, UnaryOperator<CertificateBuilder> change) {
         return written(name, () -> pem(change.apply(good(name)).buildIssuedBy(own)));
     }
 
-    /** The same for a key of the caller's. */
+    /** Issues a certificate for the given key pair. */
     public Path issue(String name, KeyPair pair) {
         return written(
                 name,
@@ -67,7 +70,7 @@ public final class TestAuthority {
                                 .getCertificate()));
     }
 
-    /** One that vouches for itself. */
+    /** Creates a self-signed certificate. */
     public Path selfSigned(String name) {
         return written(
                 name,
@@ -77,7 +80,10 @@ public final class TestAuthority {
                         .buildSelfSigned()));
     }
 
-    /** One by a second authority that this one vouches for; whoever does not know that one needs its certificate, too. */
+    /**
+     * Issues a certificate through an intermediate authority, whose certificate is included only if {@code whole} is
+     * set.
+     */
     public Path issueByIntermediate(String name, boolean whole) {
         return written(name, () -> {
             X509Bundle second = new CertificateBuilder()
@@ -89,7 +95,9 @@ public final class TestAuthority {
         });
     }
 
-    /** One with which its owner may only accept connections, or only open them. */
+    /**
+     * Issues a certificate that is valid only for servers if {@code accepting} is set, and otherwise only for clients.
+     */
     public Path issueFor(String name, boolean accepting) {
         return written(name, () -> {
             CertificateBuilder some = withoutUsage(name, "daybook://daybook/" + name, "localhost", "127.0.0.1");
@@ -98,7 +106,10 @@ public final class TestAuthority {
         });
     }
 
-    /** One made for this machine alone, as those of BookKeeper's bookies: it names no peer. */
+    /**
+     * Issues a certificate with only this machine's host name and no Daybook identity, like those of BookKeeper's
+     * bookies.
+     */
     public Path issueForMachine(String name) {
         return written(
                 name,
@@ -108,7 +119,7 @@ public final class TestAuthority {
                         .buildIssuedBy(own)));
     }
 
-    /** That of a peer of another cluster. */
+    /** Issues a certificate for a peer of another cluster. */
     public Path issueOfCluster(String cluster, String name) {
         return written(
                 cluster + "-" + name,
@@ -116,7 +127,7 @@ public final class TestAuthority {
                         .buildIssuedBy(own)));
     }
 
-    /** That of a peer on another machine. */
+    /** Issues a certificate for a peer on another host. */
     public Path issueForHost(String host, String name) {
         return written(
                 host + "-" + name,
@@ -152,7 +163,7 @@ public final class TestAuthority {
                 .addSanUriName(uri);
     }
 
-    /** Key, then certificate, without the authority's. */
+    /** Returns the key and the certificate in PEM format, without the CA certificate. */
     static String pem(X509Bundle bundle) throws CertificateEncodingException {
         return pem("PRIVATE KEY", bundle.getKeyPair().getPrivate().getEncoded()) + pem(bundle.getCertificate());
     }
@@ -166,7 +177,7 @@ public final class TestAuthority {
                 .formatted(what, Base64.getMimeEncoder().encodeToString(encoded), what);
     }
 
-    /** Writes a file that only its owner reads, in one step. */
+    /** Atomically writes a file that only its owner can read. */
     static Path write(Path folder, String name, String text) throws IOException {
         Path next = Files.writeString(folder.resolve(name + ".new"), text, StandardCharsets.US_ASCII);
         Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rw-------"));

@@ -35,7 +35,7 @@ class TlsContextsTest {
     }
 
     @Test
-    void knowsWhoACertificateBelongsTo() {
+    void extractsTheIdentityFromACertificate() {
         TlsCredentials credentials = TlsCredentials.load(authority.peer("bookie/10.0.0.1:3181"));
 
         assertThat(credentials.name()).isEqualTo(new PeerName("daybook", "bookie", "10.0.0.1:3181"));
@@ -85,7 +85,7 @@ class TlsContextsTest {
     }
 
     @Test
-    void refusesWhatDoesNotBelongTogetherAndSaysWhat() throws Exception {
+    void rejectsMismatchedFilesAndNamesTheProblem() throws Exception {
         X509Bundle one = TestAuthority.good("bookie/b1").buildIssuedBy(authority.bundle());
         X509Bundle other = TestAuthority.good("bookie/b2").buildIssuedBy(authority.bundle());
         String key =

@@ -40,7 +40,8 @@ public final class AuditLog {
      *     untrusted input
      */
     public void denied(@Nullable String identity, String peer, String what, long nowNanos) {
-        long suppressedBefore = tryAcquire(nowNanos); if (suppressedBefore >= 0) {
+        long suppressedBefore = tryAcquire(nowNanos);
+        if (suppressedBefore >= 0) {
             lines.accept("denied identity=%s peer=%s%s: %s"
                     .formatted(
                             identity == null ? "none" : clean(identity),

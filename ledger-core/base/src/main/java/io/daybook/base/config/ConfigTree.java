@@ -152,7 +152,8 @@ public final class ConfigTree implements ConfigSection {
         if (value == null || value.shape() != Shape.LIST) {
             return ConfigSection.super.texts(key);
         }
-        sources.recordRead(new ConfigSetting(path, "text", "", null, null, String.join(",", value.items()), value.origin()));
+        sources.recordRead(
+                new ConfigSetting(path, "text", "", null, null, String.join(",", value.items()), value.origin()));
         return value.items();
     }
 
@@ -218,7 +219,8 @@ public final class ConfigTree implements ConfigSection {
         } else if (byDefault == null && sources.find(path) == null) {
             sources.problem(
                     sources.origin(path),
-                    "'%s' is missing; specify the directory to use, for example with --set %s=DIR".formatted(path, path));
+                    "'%s' is missing; specify the directory to use, for example with --set %s=DIR"
+                            .formatted(path, path));
         }
         sources.recordRead(new ConfigSetting(
                 path, "path", inWords, null, null, found == null ? null : found.toString(), originOf(value)));

@@ -35,14 +35,14 @@ public final class WrittenValue {
         int last = text.length() - 1;
         boolean quoted = last > 0 && TYPOGRAPHIC_QUOTES.indexOf(text.charAt(0)) >= 0;
         if (quoted && TYPOGRAPHIC_QUOTES.indexOf(text.charAt(last)) >= 0) {
-            throw new IllegalArgumentException(
-                    "%s is enclosed in typographic quotes; use \" or none".formatted(text));
+            throw new IllegalArgumentException("%s is enclosed in typographic quotes; use \" or none".formatted(text));
         }
         for (int i = 0; i <= last; i++) {
             char c = text.charAt(i);
             if (c == '\ufffd' || c == '\ufeff' || c == '\u200b' || Character.isISOControl(c)) {
-                throw new IllegalArgumentException("'%s' is not a valid name or path: its character %d is %s; type it again"
-                        .formatted(text.replaceAll("\\p{Cntrl}", "?"), i + 1, name(c)));
+                throw new IllegalArgumentException(
+                        "'%s' is not a valid name or path: its character %d is %s; type it again"
+                                .formatted(text.replaceAll("\\p{Cntrl}", "?"), i + 1, name(c)));
             }
         }
         return text;

@@ -15,8 +15,7 @@ public final class HandOver<T> {
 
     private final Loop loop;
     // The top of a linked stack of the items, ordered from newest to oldest.
-    private final AtomicReference<@Nullable Link<?>> newest =
-            new AtomicReference<>();
+    private final AtomicReference<@Nullable Link<?>> newest = new AtomicReference<>();
 
     public HandOver(Loop loop) {
         this.loop = loop;

@@ -19,8 +19,7 @@ public final class OpenPromises {
     // The sentinel of the circular list. Its "newer" link is the oldest promise, and its "older" link the newest.
     private final Promise<?> ring;
     // The stack of promises added by other threads, newest first. Set to the sentinel once the loop has stopped.
-    private final AtomicReference<@Nullable Promise<?>> arrived =
-            new AtomicReference<>();
+    private final AtomicReference<@Nullable Promise<?>> arrived = new AtomicReference<>();
     private @Nullable RejectedExecutionException ended;
 
     public OpenPromises(Loop loop) {

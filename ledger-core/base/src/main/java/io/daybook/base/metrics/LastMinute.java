@@ -19,8 +19,7 @@ public final class LastMinute {
     private final Metrics metrics;
     private final Clock clock;
     // The snapshots, oldest first. One that is older than a minute is kept as the baseline. Guarded by this.
-    private final ArrayDeque<Note> notes =
-            new ArrayDeque<>();
+    private final ArrayDeque<Note> notes = new ArrayDeque<>();
 
     private record Note(long nanos, Map<Metrics.Series, Metrics.Reading> readings) {}
 

@@ -19,8 +19,7 @@ import java.util.function.LongSupplier;
  */
 public final class Metrics {
     // The series and the listeners are guarded by this. Updating a metric does not take the lock.
-    private final Map<String, Series> all =
-            new TreeMap<>();
+    private final Map<String, Series> all = new TreeMap<>();
     private final List<Consumer<Series>> followers = new ArrayList<>();
 
     /** Creates and registers a counter. */
@@ -56,7 +55,10 @@ public final class Metrics {
 
     private void add(Kind kind, Object field, String name, String... tags) {
         Check.argument(
-                tags.length % 2 == 0, "the tags of %s must be pairs of name and value, but there are %d strings", name, tags.length);
+                tags.length % 2 == 0,
+                "the tags of %s must be pairs of name and value, but there are %d strings",
+                name,
+                tags.length);
         List<String> words = List.of(tags);
         Series made;
         List<Consumer<Series>> told;

@@ -72,8 +72,8 @@ public interface MetaStore extends AutoCloseable {
      */
     default Promise<Void> protect(String path, Loop loop) {
         Promise<Void> refused = loop.promise();
-        refused.completeExceptionally(
-                new MetaException(MetaException.Kind.REFUSED, "this metadata store does not support access control for " + path));
+        refused.completeExceptionally(new MetaException(
+                MetaException.Kind.REFUSED, "this metadata store does not support access control for " + path));
         return refused;
     }
 

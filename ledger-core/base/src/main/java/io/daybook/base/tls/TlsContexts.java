@@ -89,7 +89,10 @@ public final class TlsContexts implements AutoCloseable {
             String doubt = credentials.refusedByOwnAuthorities(contexts.now());
             if (doubt != null && !credentials.authorities().isEmpty()) {
                 LOG.warn(
-                        "peers that trust the authorities in {} will reject the {}: {}", config.authorities(), credentials, doubt);
+                        "peers that trust the authorities in {} will reject the {}: {}",
+                        config.authorities(),
+                        credentials,
+                        doubt);
             }
             contexts.lookAgain();
         });

@@ -78,7 +78,9 @@ final class TlsFiles {
                     Secret.checkPrivate(file);
                 }
                 if (Files.size(file) > SIZE_MAX) {
-                    throw new TlsException("%s is larger than 1 MiB, which is too large for a certificate or key".formatted(file), null);
+                    throw new TlsException(
+                            "%s is larger than 1 MiB, which is too large for a certificate or key".formatted(file),
+                            null);
                 }
                 contents.put(file, Files.readAllBytes(file));
             } catch (IOException unreadable) {

@@ -14,7 +14,9 @@ public record TlsSettings(TlsMode mode, TlsConfig files) {
     public static final TlsSettings OFF = new TlsSettings(TlsMode.OFF, new TlsConfig(null, null, null, null, false));
 
     public TlsSettings {
-        Check.argument(mode == TlsMode.OFF || files.authorities() != null, "TLS needs authorities (CA certificates) to verify peers");
+        Check.argument(
+                mode == TlsMode.OFF || files.authorities() != null,
+                "TLS needs authorities (CA certificates) to verify peers");
     }
 
     /**
@@ -37,7 +39,8 @@ public record TlsSettings(TlsMode mode, TlsConfig files) {
             return new TlsSettings(mode, files);
         }
         if (files.authorities() == null) {
-            section.problem("authorities", "is missing; name the file with the CA certificates that are used to verify peers");
+            section.problem(
+                    "authorities", "is missing; name the file with the CA certificates that are used to verify peers");
             return OFF;
         }
         if (server && files.certificate() == null) {
