@@ -201,7 +201,8 @@ final class JsonFormatTest {
     private static void checkEachOccurs(Ran ran, String expectedLines) {
         expectedLines
                 .lines()
-                .forEach(line -> assertThat(ran.lines()).as(ran.err()).anyMatch(each -> each.matches(pattern(line)), line));
+                .forEach(line ->
+                        assertThat(ran.lines()).as(ran.err()).anyMatch(each -> each.matches(pattern(line)), line));
     }
 
     private static String pattern(String expected) {

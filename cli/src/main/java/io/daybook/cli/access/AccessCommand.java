@@ -35,7 +35,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -150,6 +149,9 @@ public final class AccessCommand extends CommandGroup {
         @Mixin
         private final OutputOptions output = new OutputOptions();
 
+        /** The JSON result. {@code ends} is the expiry time. */
+        record IssuedToken(String token, String id, String principal, String ends) {}
+
         @Override
         public Integer call() {
             long now = SystemClock.INSTANCE.millis();
@@ -165,12 +167,7 @@ public final class AccessCommand extends CommandGroup {
             }
             String expiry = Instant.ofEpochSecond(token.expiresMillis() / 1_000).toString();
             if (output.json()) {
-                Map<String, Object> line = new LinkedHashMap<>();
-                line.put("token", text.reveal());
-                line.put("id", id);
-                line.put("principal", principal);
-                line.put("ends", expiry);
-                System.out.println(JsonOutput.line(line));
+                JsonOutput.print(new IssuedToken(text.reveal(), id, principal, expiry));
             } else {
                 System.out.println(text.reveal());
                 System.err.println(
@@ -199,19 +196,22 @@ public final class AccessCommand extends CommandGroup {
         /** Runs the command and returns the resulting rules. */
         abstract StreamRules run(AccessStore store);
 
+        record RuleRow(String principal, String streams, String permissions) {}
+
         private void print(StreamRules rules) {
-            Table table = new Table("principal", "streams", "permissions");
+            Table<RuleRow> table = new Table<>(RuleRow.class);
             for (Rule rule : rules.rules()) {
-                table.row(rule.principal(), rule.prefix().isEmpty() ? "all" : rule.prefix(), permissionList(rule));
+                table.add(new RuleRow(
+                        rule.principal(), rule.prefix().isEmpty() ? "all" : rule.prefix(), permissionList(rule)));
             }
-            for (Revoked each : rules.revoked()) {
-                String until = Instant.ofEpochMilli(each.millis()).toString();
-                table.row(
-                        each.token().isEmpty() ? each.principal() : "token " + each.token(),
-                        "all",
-                        each.token().isEmpty() ? "revoked if issued by " + until : "revoked since " + until);
+            for (Revoked revoked : rules.revoked()) {
+                Instant time = Instant.ofEpochMilli(revoked.millis());
+                table.add(
+                        revoked.token().isEmpty()
+                                ? new RuleRow(revoked.principal(), "all", "none for credentials issued until " + time)
+                                : new RuleRow("token " + revoked.token(), "all", "none since " + time));
             }
-            table.print(System.out, output.json());
+            output.print(table);
         }
 
         private static String permissionList(Rule rule) {

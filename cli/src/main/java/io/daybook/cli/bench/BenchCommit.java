@@ -65,6 +65,8 @@ final class BenchCommit implements Callable<Integer> {
             description = "number of measured rounds, after two warm-up rounds (default: 5)")
     private int rounds = 5;
 
+    record RateRow(String path, long perSecond, double ratio) {}
+
     /** One measurement, which returns its rate in operations per second. */
     private interface Measurement {
         double run() throws IOException, InterruptedException;
@@ -110,7 +112,7 @@ final class BenchCommit implements Callable<Integer> {
             measured.add(runRound("round " + i, measurements));
         }
         List<String> names = List.copyOf(measurements.keySet());
-        Table table = new Table("path", "perSecond", "ratio");
+        Table<RateRow> table = new Table<>(RateRow.class);
         for (int i = 0; i < names.size(); i++) {
             int measurement = i;
             double rate =
@@ -118,9 +120,9 @@ final class BenchCommit implements Callable<Integer> {
             double ratio = median(measured.stream()
                     .map(round -> round[measurement] / round[0])
                     .toList());
-            table.row(names.get(measurement), Math.round(rate), Math.round(100 * ratio) / 100.0);
+            table.add(new RateRow(names.get(measurement), Math.round(rate), Math.round(100 * ratio) / 100.0));
         }
-        table.print(System.out, output.json());
+        output.print(table);
     }
 
     /** Runs each measurement once and returns the rates. The first rate is the baseline. */

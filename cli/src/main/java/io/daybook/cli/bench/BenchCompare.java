@@ -1,5 +1,6 @@
 package io.daybook.cli.bench;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.daybook.base.config.DataSize;
 import io.daybook.benchmarks.compare.Comparison;
 import io.daybook.benchmarks.compare.StockRelease;
@@ -201,32 +202,48 @@ final class BenchCompare implements Callable<Integer> {
     private Map<String, Object> reportRun(int rep, Map<String, Object> figures) {
         figures.put("rep", rep);
         if (output.json()) {
-            System.out.println(JsonOutput.line(figures));
+            JsonOutput.print(figures);
         }
         return figures;
     }
 
+    /** The JSON result, with one ratio for each figure. {@code stock} is the BookKeeper version. */
+    record Summary(
+            @JsonProperty("case") String caseName,
+            String replication,
+            int reps,
+            String stock,
+            Map<String, String> environment,
+            Map<String, Ratio> ratios) {}
+
+    record Ratio(double daybook, double bookkeeper, double ratio, double ratioMin, double ratioMax) {}
+
+    /** A row of the text result. {@code from} and {@code to} are the lowest and highest ratio. */
+    record FigureRow(
+            String figure,
+            String unit,
+            String daybook,
+            String bookkeeper,
+            String ratio,
+            String from,
+            String to,
+            String better) {}
+
     private void print(Comparison comparison, LoadPlan plan, StockRelease release) {
         String name = plan.caseName("ledger", "write") + (isHalfRate() ? "/half" : "");
         if (output.json()) {
-            Map<String, Object> line = new LinkedHashMap<>();
-            line.put("case", name);
-            line.put("replication", load.replication().toString());
-            line.put("reps", comparison.pairs());
-            line.put("stock", release.version());
-            line.put("environment", Environment.of(load.data()));
-            Map<String, Object> ratios = new LinkedHashMap<>();
+            Map<String, Ratio> ratios = new LinkedHashMap<>();
             for (Comparison.Row row : comparison.rows()) {
-                Map<String, Object> one = new LinkedHashMap<>();
-                one.put("daybook", row.ours());
-                one.put("bookkeeper", row.theirs());
-                one.put("ratio", row.ratio());
-                one.put("ratioMin", row.least());
-                one.put("ratioMax", row.most());
-                ratios.put(row.figure().key(), one);
+                ratios.put(
+                        row.figure().key(), new Ratio(row.ours(), row.theirs(), row.ratio(), row.least(), row.most()));
             }
-            line.put("ratios", ratios);
-            System.out.println(JsonOutput.line(line));
+            JsonOutput.print(new Summary(
+                    name,
+                    load.replication().toString(),
+                    comparison.pairs(),
+                    release.version(),
+                    Environment.of(load.data()),
+                    ratios));
             return;
         }
         System.out.printf(
@@ -236,9 +253,9 @@ final class BenchCompare implements Callable<Integer> {
                 load.replication(),
                 comparison.pairs(),
                 release.version());
-        Table table = new Table("figure", "unit", "daybook", "bookkeeper", "ratio", "from", "to", "better");
+        Table<FigureRow> table = new Table<>(FigureRow.class);
         for (Comparison.Row row : comparison.rows()) {
-            table.row(
+            table.add(new FigureRow(
                     row.figure().words(),
                     row.figure().unit(),
                     number(row.ours()),
@@ -246,9 +263,9 @@ final class BenchCompare implements Callable<Integer> {
                     ratio(row.ratio()),
                     ratio(row.least()),
                     ratio(row.most()),
-                    row.figure().moreIsBetter() ? "more" : "less");
+                    row.figure().moreIsBetter() ? "more" : "less"));
         }
-        table.print(System.out, false);
+        output.print(table);
     }
 
     private static String number(double value) {

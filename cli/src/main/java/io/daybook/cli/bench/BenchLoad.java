@@ -210,12 +210,12 @@ abstract class BenchLoad implements Callable<Integer> {
                 BenchProgress progress = new BenchProgress(shutdown)) {
             BenchReport report = run(plan, cluster, settings.client(), progress, null);
             if (proxy != null) {
-                report.print(output.json());
+                report.print(output);
                 report = run(plan, cluster, settings.client(), progress, proxy);
             }
             // Remove the progress bar before the result is printed.
             progress.close();
-            report.print(output.json());
+            report.print(output);
             List<String> ended = cluster.servers().ended();
             if (!ended.isEmpty()) {
                 System.err.printf(

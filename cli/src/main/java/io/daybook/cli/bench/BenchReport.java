@@ -5,6 +5,7 @@ import io.daybook.benchmarks.load.HtmlPage;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.LoadResult;
 import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
@@ -58,14 +59,17 @@ final class BenchReport {
         return result;
     }
 
-    void print(boolean json) {
-        if (json) {
-            System.out.println(JsonOutput.line(figures));
+    record FigureRow(String figure, String value) {}
+
+    void print(OutputOptions output) {
+        if (output.json()) {
+            // A map rather than a record, because each workload measures different figures.
+            JsonOutput.print(figures);
             return;
         }
-        Table table = new Table("figure", "value");
-        summary.forEach(table::row);
-        table.print(System.out, false);
+        Table<FigureRow> table = new Table<>(FigureRow.class);
+        summary.forEach((figure, value) -> table.add(new FigureRow(figure, value)));
+        output.print(table);
     }
 
     HtmlPage html() {

@@ -9,7 +9,6 @@ import io.daybook.bookie.server.BookieProcess;
 import io.daybook.bookie.tools.BookKeeperDirectories;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
-import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
@@ -23,13 +22,14 @@ import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.identity.BookieAddresses;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -84,20 +84,7 @@ public final class BookieCommand extends CommandGroup {
                 if (admin != null) {
                     admin.serve(bookie);
                 }
-                if (output.json()) {
-                    Map<String, Object> line = new LinkedHashMap<>();
-                    line.put("ready", true);
-                    line.put("bookie", bookie.id().value());
-                    line.put("address", bookie.address().toString());
-                    if (admin != null) {
-                        line.put("admin", admin.address().toString());
-                    }
-                    line.put("pid", ProcessHandle.current().pid());
-                    System.out.println(JsonOutput.line(line));
-                } else {
-                    System.out.println("ready bookie=" + bookie.id() + " address=" + bookie.address()
-                            + (admin == null ? "" : " admin=" + admin.address()));
-                }
+                printReady(bookie, admin == null ? null : admin.address().toString());
                 shutdown.await(host.survivingDirectories());
                 while (!shutdown.received()) {
                     config = config.goingOn(
@@ -113,6 +100,27 @@ public final class BookieCommand extends CommandGroup {
                 bookie.stop().join();
             }
             return ExitCode.OK;
+        }
+
+        record Ready(
+                boolean ready,
+                String bookie,
+                String address,
+                @Nullable String admin,
+                long pid) {}
+
+        private void printReady(BookieProcess bookie, @Nullable String adminAddress) {
+            String id = bookie.id().value();
+            String address = bookie.address().toString();
+            output.print(
+                    new Ready(
+                            true,
+                            id,
+                            address,
+                            adminAddress,
+                            ProcessHandle.current().pid()),
+                    "ready bookie=" + id + " address=" + address
+                            + (adminAddress == null ? "" : " admin=" + adminAddress));
         }
 
         private BookieProcess start(BookieConfig config, BookieHost host) {
@@ -140,6 +148,8 @@ public final class BookieCommand extends CommandGroup {
             description = "Lists the bookies of the cluster, including those that are down.",
             footer = {"", "Example: daybook bookie list -o json"})
     static final class ListAll extends ConnectedCommand {
+        record BookieRow(String bookie, String state, String address, String labels, String admin) {}
+
         @Override
         protected int run(Connection connection) {
             BookieRegistry registry = connection.registry();
@@ -154,20 +164,19 @@ public final class BookieCommand extends CommandGroup {
                     : new BookieAddresses(connection.store(), connection.layout())
                             .all(connection.loop())
                             .join();
-            Table table = new Table("bookie", "state", "address", "labels", "admin");
+            Table<BookieRow> table = new Table<>(BookieRow.class);
             for (BookieId id : known) {
                 if (!registered.containsKey(id)) {
-                    HostPort address = lastAddresses.get(id);
-                    table.row(id, "DOWN", address == null ? "" : address.toString(), "", "");
+                    table.add(new BookieRow(id.value(), "DOWN", Objects.toString(lastAddresses.get(id), ""), "", ""));
                 }
             }
-            registered.forEach((id, bookie) -> table.row(
-                    id,
+            registered.forEach((id, bookie) -> table.add(new BookieRow(
+                    id.value(),
                     members.readOnly().containsKey(id) ? "READ_ONLY" : "WRITABLE",
-                    bookie.address() == null ? "" : bookie.address().toString(),
+                    Objects.toString(bookie.address(), ""),
                     bookie.labels().toString(),
-                    bookie.admin() == null ? "" : bookie.admin().toString()));
-            table.print(System.out, output.json());
+                    Objects.toString(bookie.admin(), ""))));
+            output.print(table);
             return ExitCode.OK;
         }
     }

@@ -70,9 +70,9 @@ abstract class BookieControlCommand extends SingleBookieCommand {
         MetaStore.Watch watch = registry.watch(checkRegistry, loop);
         loop.execute(checkRegistry);
         loop.schedule(APPLY_TIMEOUT.toNanos(), () -> applied.complete(false));
-        boolean awaitApplied = applied.join();
+        boolean inTime = applied.join();
         watch.close();
-        return awaitApplied;
+        return inTime;
     }
 
     /** Reads what {@link #change} needs from the cluster. */

@@ -5,9 +5,6 @@ import io.daybook.bookie.IdentityClaim;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -17,17 +14,20 @@ import picocli.CommandLine.Model.CommandSpec;
 final class IdentityReport {
     private IdentityReport() {}
 
+    /** The identity in one source. {@code incarnation} and {@code generation} are numbers, or empty strings if absent. */
+    record ClaimRow(String where, String bookie, String cluster, Object incarnation, Object generation, String id) {}
+
     /** Returns a table with the identity found in each source: directories, configuration and metadata. */
-    static Table table(List<IdentityClaim> claims) {
-        Table table = new Table("where", "bookie", "cluster", "incarnation", "generation", "id");
+    static Table<ClaimRow> table(List<IdentityClaim> claims) {
+        Table<ClaimRow> table = new Table<>(ClaimRow.class);
         for (IdentityClaim claim : claims) {
-            table.row(
+            table.add(new ClaimRow(
                     claim.where(),
                     claim.bookie(),
                     claim.cluster(),
                     Objects.requireNonNullElse(claim.incarnation(), ""),
                     Objects.requireNonNullElse(claim.generation(), ""),
-                    claim.directories());
+                    claim.directories()));
         }
         return table;
     }
@@ -43,12 +43,7 @@ final class IdentityReport {
 
     /** Returns the failure for a command that could not start the bookie, with the table of identities. */
     static CommandFailure failure(Refused refusal, CommandSpec invoked) {
-        ByteArrayOutputStream table = new ByteArrayOutputStream();
-        table(refusal.claims()).print(new PrintStream(table, true, StandardCharsets.UTF_8), false);
-        return new CommandFailure(
-                ExitCode.FAILED,
-                message(refusal, invoked) + "\n"
-                        + table.toString(StandardCharsets.UTF_8).stripTrailing(),
-                refusal);
+        String table = String.join("\n", table(refusal.claims()).textLines()).stripTrailing();
+        return new CommandFailure(ExitCode.FAILED, message(refusal, invoked) + "\n" + table, refusal);
     }
 }

@@ -1,21 +1,13 @@
 package io.daybook.cli.bookie;
 
-import io.daybook.base.config.DataSize;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.BookieException;
-import io.daybook.bookie.DurableLog.Kind;
-import io.daybook.bookie.disk.Layout;
-import io.daybook.bookie.entrylog.EntryRun;
-import io.daybook.bookie.entrylog.FileContents;
-import io.daybook.bookie.index.EntryIndex;
-import io.daybook.bookie.index.StoppedIndex;
 import io.daybook.bookie.journal.JournalConfig;
-import io.daybook.bookie.journal.JournalPosition;
-import io.daybook.bookie.journal.JournalSurvey;
-import io.daybook.bookie.journal.Replayed;
-import io.daybook.bookie.tools.EntryIdRanges;
 import io.daybook.bookie.tools.EntryLogFiles;
 import io.daybook.bookie.tools.EntryLogFiles.EntryFile;
+import io.daybook.bookie.tools.EntryLogInspection;
+import io.daybook.bookie.tools.IndexInspection;
+import io.daybook.bookie.tools.JournalInspection;
 import io.daybook.bookie.tools.StoppedBookie;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Progress;
@@ -27,11 +19,10 @@ import io.daybook.ledger.LedgerId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -73,8 +64,8 @@ final class InspectCommand extends CommandGroup {
         /** Prints the findings, and returns false if there is a problem. */
         abstract boolean inspect(StoppedBookie bookie) throws IOException;
 
-        void print(Table table) {
-            table.print(System.out, output.json());
+        <R extends Record> void print(Class<R> rowType, List<R> rows) {
+            output.print(new Table<>(rowType, rows));
         }
     }
 
@@ -90,75 +81,20 @@ final class InspectCommand extends CommandGroup {
             })
     static final class InspectJournal extends Base {
 
-        /** The records found in one journal file. */
-        private static final class FileFindings {
-            private final TreeSet<JournalPosition> groups = new TreeSet<>();
-            private final TreeMap<Kind, EntryIdRanges> ledgerEntries = new TreeMap<>();
-            private long records;
-        }
-
         @Override
         boolean inspect(StoppedBookie bookie) throws IOException {
             boolean healthy = true;
             for (JournalConfig journal : bookie.config().journal().each()) {
-                healthy &= inspect(bookie, journal);
+                JournalInspection result = JournalInspection.run(bookie, journal, ledger);
+                if (ledger == null) {
+                    print(JournalInspection.FileSummary.class, result.files());
+                } else {
+                    print(JournalInspection.RecordRange.class, result.ledgerRecords());
+                }
+                print(JournalInspection.JournalEnd.class, List.of(result.end()));
+                healthy &= result.healthy();
             }
             return healthy;
-        }
-
-        private boolean inspect(StoppedBookie bookie, JournalConfig journal) throws IOException {
-            TreeMap<Long, FileFindings> found = new TreeMap<>();
-            JournalSurvey survey = bookie.await(() -> JournalSurvey.run(
-                    journal, bookie.disk(), bookie.loop(), (group, kind, ledgerId, entryId, payload) -> {
-                        payload.release();
-                        FileFindings file = found.computeIfAbsent(group.file(), none -> new FileFindings());
-                        file.groups.add(group);
-                        file.records++;
-                        if (Objects.equals(ledger, ledgerId)) {
-                            file.ledgerEntries
-                                    .computeIfAbsent(kind, none -> new EntryIdRanges())
-                                    .add(entryId);
-                        }
-                        return null;
-                    }));
-            if (ledger == null) {
-                printFiles(journal.directory(), survey, found);
-            } else {
-                Table table = new Table("file", "record", "firstEntry", "lastEntry");
-                found.forEach((number, file) -> file.ledgerEntries.forEach((kind, entries) ->
-                        entries.all().forEach(range -> table.row(number, kind, range.first(), range.last()))));
-                print(table);
-            }
-            Replayed replayed = survey.replayed();
-            Table end = new Table("end", "file", "offset", "records", "reason");
-            String state = replayed instanceof Replayed.Corrupt ? "DAMAGED" : survey.torn() ? "TORN" : "CLEAN";
-            end.row(
-                    state,
-                    replayed.tail().file(),
-                    replayed.tail().offset(),
-                    replayed.records(),
-                    replayed instanceof Replayed.Corrupt corrupt ? corrupt.why() : "");
-            print(end);
-            return replayed instanceof Replayed.Clean;
-        }
-
-        private void printFiles(Path directory, JournalSurvey survey, TreeMap<Long, FileFindings> found)
-                throws IOException {
-            JournalPosition mark = survey.mark();
-            Table table = new Table("file", "bytes", "state", "groups", "records");
-            for (long number : survey.files()) {
-                FileFindings file = found.getOrDefault(number, new FileFindings());
-                String state = survey.replayed().damagedFiles().contains(number)
-                        ? "DAMAGED"
-                        : mark != null && number < mark.file() ? "RELEASED" : "IN_USE";
-                table.row(
-                        number,
-                        Files.size(Layout.journalFile(directory, number)),
-                        state,
-                        file.groups.size(),
-                        file.records);
-            }
-            print(table);
         }
     }
 
@@ -173,25 +109,33 @@ final class InspectCommand extends CommandGroup {
                 "Example: daybook bookie inspect entrylog --config bookie.yaml --ledger 7"
             })
     static final class InspectEntryLogs extends Base {
-        private final TreeSet<LedgerId> damagedLedgers = new TreeSet<>();
 
         @Override
         boolean inspect(StoppedBookie bookie) throws IOException {
             EntryLogFiles files = EntryLogFiles.of(bookie);
-            Table table = ledger == null
-                    ? new Table("file", "bytes", "state", "entries", "ledgers", "blocks", "damagedBlocks")
-                    : new Table("file", "firstEntry", "lastEntry", "state");
-            boolean healthy = true;
-            long done = 0;
+            List<EntryLogInspection> results = new ArrayList<>();
             try (Progress progress =
                     new Progress("checking", "files", files.all().size(), SystemClock.INSTANCE)) {
                 for (EntryFile file : files.all()) {
-                    healthy &= check(files, file, table);
-                    progress.reach(++done);
+                    results.add(EntryLogInspection.run(files, file, ledger));
+                    progress.reach(results.size());
                 }
             }
-            print(table);
+            if (ledger == null) {
+                print(
+                        EntryLogInspection.FileSummary.class,
+                        results.stream().map(EntryLogInspection::summary).toList());
+            } else {
+                print(
+                        EntryLogInspection.EntryRange.class,
+                        results.stream()
+                                .flatMap(result -> result.ledgerEntries().stream())
+                                .toList());
+            }
+            boolean healthy = results.stream().allMatch(EntryLogInspection::healthy);
             if (!healthy) {
+                Set<LedgerId> damagedLedgers = new TreeSet<>();
+                results.forEach(result -> damagedLedgers.addAll(result.damagedLedgers()));
                 DamageReport.send(bookie.config(), damagedLedgers);
             }
             if (files.manifest().copies() < 2 && !files.all().isEmpty()) {
@@ -201,48 +145,6 @@ final class InspectCommand extends CommandGroup {
                                 : "one copy of the manifest cannot be read; the bookie rewrites it at its next start");
                 healthy &= files.manifest().copies() == 1;
             }
-            return healthy;
-        }
-
-        private boolean check(EntryLogFiles files, EntryFile file, Table table) throws IOException {
-            FileContents contents = files.contents(file);
-            TreeSet<Long> ledgers = new TreeSet<>();
-            TreeSet<LedgerId> inDamagedBlocks = new TreeSet<>();
-            long[] counts = new long[3]; // entries, blocks, damaged blocks
-            EntryIdRanges whole = new EntryIdRanges();
-            EntryIdRanges damaged = new EntryIdRanges();
-            files.forEachBlock(file, contents, (runs, block) -> {
-                counts[1]++;
-                counts[2] += block == null ? 1 : 0;
-                for (EntryRun run : runs) {
-                    ledgers.add(run.ledgerId());
-                    if (block == null) {
-                        inDamagedBlocks.add(new LedgerId(run.ledgerId()));
-                    }
-                    counts[0] += run.ids().count();
-                    if (Objects.equals(ledger, run.ledgerId())) {
-                        run.ids().forEach(block == null ? damaged::add : whole::add);
-                    }
-                }
-            });
-            boolean unlisted = file.listing() == null && files.manifest().copies() > 0;
-            boolean healthy = unlisted || (contents.complete() && counts[2] == 0);
-            if (!healthy) {
-                damagedLedgers.addAll(inDamagedBlocks);
-            }
-            if (ledger != null) {
-                whole.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "WHOLE"));
-                damaged.all().forEach(range -> table.row(file.number(), range.first(), range.last(), "DAMAGED"));
-                return healthy;
-            }
-            table.row(
-                    file.number(),
-                    file.path() == null ? 0 : Files.size(file.path()),
-                    file.path() == null ? "MISSING" : unlisted ? "UNLISTED" : healthy ? "WHOLE" : "DAMAGED",
-                    counts[0],
-                    ledgers.size(),
-                    counts[1],
-                    counts[2]);
             return healthy;
         }
     }
@@ -259,63 +161,20 @@ final class InspectCommand extends CommandGroup {
     static final class InspectIndex extends Base {
         @Override
         boolean inspect(StoppedBookie bookie) throws IOException {
-            EntryLogFiles files = EntryLogFiles.of(bookie);
             Path scratch = Files.createTempDirectory("daybook-index");
-            try (StoppedIndex stopped =
-                            StoppedIndex.open(bookie.config().layout().index());
-                    EntryIndex rebuilt = EntryIndex.rocks(scratch, DataSize.mebibytes(64), 64)) {
-                return compare(files, stopped, rebuilt);
+            try {
+                IndexInspection result = IndexInspection.run(bookie, scratch, ledger);
+                print(IndexInspection.Summary.class, List.of(result.summary()));
+                if (ledger != null || !result.ledgers().isEmpty()) {
+                    print(IndexInspection.LedgerComparison.class, result.ledgers());
+                }
+                return result.healthy();
             } catch (BookieException.Damaged unreadable) {
                 System.err.println("daybook: " + unreadable.getMessage());
                 return false;
             } finally {
                 FileTrees.delete(scratch);
             }
-        }
-
-        private boolean compare(EntryLogFiles files, StoppedIndex stopped, EntryIndex rebuilt) {
-            long[] known = stopped.index().files();
-            List<EntryFile> listed = files.inUse();
-            boolean first = known.length <= listed.size();
-            for (int i = 0; i < known.length && first; i++) {
-                first = listed.get(i).number() == known[i];
-            }
-            TreeSet<Long> ledgers = new TreeSet<>(stopped.ledgers());
-            for (EntryFile file : listed.subList(0, Math.min(known.length, listed.size()))) {
-                FileContents contents = files.contents(file);
-                rebuilt.publish(contents);
-                contents.runs().forEach(run -> ledgers.add(run.ledgerId()));
-            }
-            Table different = new Table("ledger", "entriesInIndex", "entriesInFiles");
-            long entries = 0;
-            boolean same = true;
-            for (long each : ledgers) {
-                if (ledger != null && ledger != each) {
-                    continue;
-                }
-                long[] indexed = stopped.index().entries(each);
-                long[] stored = rebuilt.entries(each);
-                entries += indexed.length;
-                boolean equal = Arrays.equals(indexed, stored)
-                        && Objects.equals(stopped.index().ledger(each), rebuilt.ledger(each));
-                if (!equal || ledger != null) {
-                    different.row(each, indexed.length, stored.length);
-                }
-                same &= equal;
-            }
-            Table table = new Table("state", "files", "listedFiles", "ledgers", "entries");
-            boolean healthy = same && first;
-            table.row(
-                    !healthy ? "DIFFERENT" : known.length < listed.size() ? "BEHIND" : "EQUAL",
-                    known.length,
-                    listed.size(),
-                    ledgers.size(),
-                    entries);
-            print(table);
-            if (!same || ledger != null) {
-                print(different);
-            }
-            return healthy;
         }
     }
 }

@@ -64,7 +64,7 @@ final class InspectIdentity implements Callable<Integer> {
 
     private final List<IdentityClaim> claims = new ArrayList<>();
 
-    /** The outcome of the startup check. */
+    /** The outcome of the startup check. {@code fine} is whether the bookie would be allowed to start. */
     private record Verdict(boolean fine, String reason) {}
 
     @Override
@@ -95,10 +95,8 @@ final class InspectIdentity implements Callable<Integer> {
                     "the metadata at %s cannot be reached; directories and configuration %s"
                             .formatted(config.metadata(), agree ? "agree" : "do not agree"));
         }
-        IdentityReport.table(claims).print(System.out, output.json());
-        Table result = new Table("fine", "reason");
-        result.row(verdict.fine(), verdict.reason());
-        result.print(System.out, output.json());
+        output.print(IdentityReport.table(claims));
+        output.print(new Table<>(Verdict.class, List.of(verdict)));
         return verdict.fine() ? ExitCode.OK : ExitCode.PROBLEMS;
     }
 

@@ -51,6 +51,11 @@ final class SalvageCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
     private CommandSpec spec;
 
+    /** A range of lost entries. {@code certain} is false if the bookie may never have had them. */
+    record LostRange(long ledger, long firstLost, long lastLost, boolean certain) {}
+
+    record Summary(long ledgers, long entries, long lostEntries, boolean moreMayBeLost) {}
+
     @Override
     public Integer call() throws IOException {
         BookieConfig config = options.read(Map.of());
@@ -60,17 +65,18 @@ final class SalvageCommand implements Callable<Integer> {
                 SalvageProgress progress = new SalvageProgress()) {
             result = Salvage.run(bookie, into.toAbsolutePath(), progress);
         }
-        Table lost = new Table("ledger", "firstLost", "lastLost", "certain");
+        Table<LostRange> lost = new Table<>(LostRange.class);
         add(result.lost(), true, lost);
         add(result.gaps(), false, lost);
         if (!result.lost().isEmpty() || !result.gaps().isEmpty()) {
-            lost.print(System.out, output.json());
+            output.print(lost);
         }
-        Table summary = new Table("ledgers", "entries", "lostEntries", "moreMayBeLost");
+
         long count =
                 result.lost().values().stream().mapToLong(EntryIdRanges::count).sum();
-        summary.row(result.ledgers(), result.entries(), count, !result.doubts().isEmpty());
-        summary.print(System.out, output.json());
+        Summary summary = new Summary(
+                result.ledgers(), result.entries(), count, !result.doubts().isEmpty());
+        output.print(new Table<>(Summary.class, List.of(summary)));
         result.doubts().forEach(System.err::println);
         System.err.println("to replace the damaged bookie, run: " + startCommand(result.directories()));
         return count == 0 && result.doubts().isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS;
@@ -106,9 +112,9 @@ final class SalvageCommand implements Callable<Integer> {
         arguments.addAll(directories.size() == 1 ? List.of(option, all) : List.of("--set", key + "=" + all));
     }
 
-    private static void add(Map<Long, EntryIdRanges> entries, boolean certain, Table table) {
+    private static void add(Map<Long, EntryIdRanges> entries, boolean certain, Table<LostRange> table) {
         entries.forEach((ledger, ranges) ->
-                ranges.all().forEach(range -> table.row(ledger, range.first(), range.last(), certain)));
+                ranges.all().forEach(range -> table.add(new LostRange(ledger, range.first(), range.last(), certain))));
     }
 
     private String startCommand(Layout directories) {

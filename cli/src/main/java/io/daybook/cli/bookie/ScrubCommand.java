@@ -6,19 +6,17 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.cli.cluster.AuditCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.ledger.LedgerTable;
-import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.repair.BookieStateStore;
 import io.daybook.ledger.metadata.repair.ScrubState;
 import io.daybook.ledger.metadata.repair.ScrubState.Phase;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 
@@ -112,22 +110,25 @@ final class ScrubCommand extends SingleBookieCommand {
         }
     }
 
+    record DamagedLedger(long ledger, String problem, String stream, String owner) {}
+
+    record Summary(String bookie, long ledgers, long entries, long bytesRead, long damagedLedgers) {}
+
     private void print(RepairAccess access, BookieId bookie, ScrubState result) {
         if (!result.damaged().isEmpty()) {
-            LedgerTable table = new LedgerTable(access, "ledger", "problem");
-            result.damaged().forEach(ledger -> table.row(ledger, ledger.value(), "has damaged or missing entries"));
-            table.print(System.out, output.json());
+            LedgerTable<DamagedLedger> table = new LedgerTable<>(access, DamagedLedger.class);
+            for (LedgerId ledger : result.damaged()) {
+                table.add(
+                        ledger,
+                        (stream, owner) ->
+                                new DamagedLedger(ledger.value(), "has damaged or missing entries", stream, owner));
+            }
+            table.print(output);
         }
-        Map<String, Object> summary = new LinkedHashMap<>();
-        summary.put("bookie", bookie.value());
-        summary.put("ledgers", result.ledgers());
-        summary.put("entries", result.entries());
-        summary.put("bytesRead", result.bytes());
-        summary.put("damagedLedgers", result.damagedLedgers());
-        System.out.println(
-                output.json()
-                        ? JsonOutput.line(summary)
-                        : "bookie %s has verified %d entries of %d ledgers; %d ledgers are damaged"
-                                .formatted(bookie, result.entries(), result.ledgers(), result.damagedLedgers()));
+        output.print(
+                new Summary(
+                        bookie.value(), result.ledgers(), result.entries(), result.bytes(), result.damagedLedgers()),
+                "bookie %s has verified %d entries of %d ledgers; %d ledgers are damaged"
+                        .formatted(bookie, result.entries(), result.ledgers(), result.damagedLedgers()));
     }
 }

@@ -7,7 +7,6 @@ import io.daybook.bookie.repair.RepairStatus;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.ledger.LedgerTable;
-import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.Progress;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
@@ -19,11 +18,11 @@ import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.repair.CopyRisks;
 import io.daybook.ledger.metadata.repair.RepairReason;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -42,6 +41,7 @@ import picocli.CommandLine.Option;
         })
 public final class AuditCommand extends ConnectedCommand {
     private static final int MARKS_MAX = 1000;
+    private static final int STATUS_NAME_WIDTH = 16;
 
     @Option(
             names = "--copies",
@@ -56,6 +56,24 @@ public final class AuditCommand extends ConnectedCommand {
 
     @Option(names = "--repair", description = "with --copies: mark ledgers with missing or damaged copies for repair")
     private boolean repair;
+
+    record Status(String repair, String auditor, long ledgersToRepair, long ledgersWithHints, int bookiesAtRisk) {}
+
+    record RiskRow(String bookie, String state, String problem) {}
+
+    /** A ledger that is marked for repair, and one bookie whose copies it lacks. */
+    record MarkRow(
+            String ledger, String bookie, String reason, String since, String obstacle, String stream, String owner) {}
+
+    /** A finding of {@code --copies}. {@code missing} is a number of entries, or an empty string if it is unknown. */
+    record CopyRow(long ledger, String bookie, Object missing, String problem, String stream, String owner) {}
+
+    /** The totals of {@code --copies}. {@code ledgersMarked} is null without {@code --repair}. */
+    record CopySummary(
+            int ledgers,
+            long sealedEntries,
+            int ledgersThatLackCopies,
+            @Nullable Integer ledgersMarked) {}
 
     @Override
     protected void check() {
@@ -79,39 +97,48 @@ public final class AuditCommand extends ConnectedCommand {
         // problem could be missed by both reads.
         CopyRisks risks = risks(access);
         RepairStatus status = status(access, MARKS_MAX);
-        Map<String, Object> summary = new LinkedHashMap<>();
-        summary.put("repair", status.on() ? "on" : "off");
-        summary.put(
-                "auditor", status.auditor() == null ? "none" : status.auditor().value());
-        summary.put("ledgersToRepair", status.marked());
-        summary.put("ledgersWithHints", risks.hintedLedgers());
-        summary.put("bookiesAtRisk", risks.bookies().size());
-        if (output.json()) {
-            System.out.println(JsonOutput.line(summary));
-        } else {
-            summary.forEach((name, value) -> System.out.println("%-16s %s".formatted(name, value)));
-        }
+        output.printFields(
+                new Status(
+                        status.on() ? "on" : "off",
+                        Objects.toString(status.auditor(), "none"),
+                        status.marked(),
+                        risks.hintedLedgers(),
+                        risks.bookies().size()),
+                STATUS_NAME_WIDTH);
         if (!risks.bookies().isEmpty()) {
-            Table table = new Table("bookie", "state", "problem");
-            risks.bookies().forEach(risk -> table.row(risk.bookie(), risk.kind(), risk.problem()));
-            table.print(System.out, output.json());
+            Table<RiskRow> table = new Table<>(RiskRow.class);
+            risks.bookies()
+                    .forEach(risk -> table.add(
+                            new RiskRow(risk.bookie().value(), risk.kind().name(), risk.problem())));
+            output.print(table);
         }
         if (!status.marks().isEmpty()) {
-            LedgerTable table = new LedgerTable(access, "ledger", "bookie", "reason", "since", "obstacle");
-            status.marks()
-                    .forEach(mark -> mark.missing()
-                            .forEach((bookie, reasons) -> table.row(
-                                    mark.ledger(),
-                                    mark.ledger(),
-                                    bookie,
-                                    reasons.stream()
-                                            .map(RepairReason::description)
-                                            .collect(Collectors.joining(", ")),
-                                    mark.sinceMillis() == 0 ? "" : Instant.ofEpochMilli(mark.sinceMillis()),
-                                    mark.obstacle())));
-            table.print(System.out, output.json());
+            printMarks(access, status);
         }
         return status.marked() == 0 && risks.isEmpty();
+    }
+
+    private void printMarks(RepairAccess access, RepairStatus status) {
+        LedgerTable<MarkRow> table = new LedgerTable<>(access, MarkRow.class);
+        for (var mark : status.marks()) {
+            String since = mark.sinceMillis() == 0
+                    ? ""
+                    : Instant.ofEpochMilli(mark.sinceMillis()).toString();
+            mark.missing().forEach((bookie, reasons) -> {
+                String reason = reasons.stream().map(RepairReason::words).collect(Collectors.joining(", "));
+                table.add(
+                        mark.ledger(),
+                        (stream, owner) -> new MarkRow(
+                                mark.ledger().toString(),
+                                bookie.value(),
+                                reason,
+                                since,
+                                mark.obstacle(),
+                                stream,
+                                owner));
+            });
+        }
+        table.print(output);
     }
 
     private static RepairStatus status(RepairAccess access, int marksMax) {
@@ -141,7 +168,7 @@ public final class AuditCommand extends ConnectedCommand {
     private boolean auditCopies(RepairAccess access) {
         CopyAudit audit = new CopyAudit(access);
         long[] ledgers = access.home().metadata().list(access.home().loop()).join();
-        LedgerTable table = new LedgerTable(access, "ledger", "bookie", "missing", "problem");
+        LedgerTable<CopyRow> table = new LedgerTable<>(access, CopyRow.class);
         long entries = 0;
         int underReplicated = 0;
         int marked = 0;
@@ -160,14 +187,14 @@ public final class AuditCommand extends ConnectedCommand {
                     if (!(Futures.cause(failure) instanceof MalformedMetadataException malformed)) {
                         throw failure;
                     }
-                    table.row(ledger, ledgers[i], "", "", String.valueOf(malformed.getMessage()));
+                    addRow(table, ledger, "", "", String.valueOf(malformed.getMessage()));
                     underReplicated++;
                 }
                 progress.reach(i + 1);
             }
         }
         if (underReplicated > 0) {
-            table.print(System.out, output.json());
+            table.print(output);
         }
         if (marked > 0) {
             warnIfRepairIsOff(access);
@@ -176,12 +203,16 @@ public final class AuditCommand extends ConnectedCommand {
         return underReplicated == 0;
     }
 
-    private static void addRows(LedgerTable table, CopyAudit.Copies found) {
+    private static void addRows(LedgerTable<CopyRow> table, CopyAudit.Copies found) {
         LedgerId ledger = found.ledger();
-        found.missing().forEach((bookie, count) -> table.row(ledger, ledger.value(), bookie, count, ""));
-        found.damaged()
-                .forEach((bookie, count) -> table.row(ledger, ledger.value(), bookie, count, "has damaged copies"));
-        found.silent().forEach((bookie, problem) -> table.row(ledger, ledger.value(), bookie, "", problem));
+        found.missing().forEach((bookie, count) -> addRow(table, ledger, bookie.value(), count, ""));
+        found.damaged().forEach((bookie, count) -> addRow(table, ledger, bookie.value(), count, "has damaged copies"));
+        found.silent().forEach((bookie, problem) -> addRow(table, ledger, bookie.value(), "", problem));
+    }
+
+    private static void addRow(
+            LedgerTable<CopyRow> table, LedgerId ledger, String bookie, Object missing, String problem) {
+        table.add(ledger, (stream, owner) -> new CopyRow(ledger.value(), bookie, missing, problem, stream, owner));
     }
 
     /** Prints a warning if repair is switched off, because requested repairs then do not start. */
@@ -192,15 +223,11 @@ public final class AuditCommand extends ConnectedCommand {
     }
 
     private void printSummary(int ledgers, long entries, int underReplicated, int marked) {
-        Map<String, Object> summary = new LinkedHashMap<>();
-        summary.put("ledgers", ledgers);
-        summary.put("sealedEntries", entries);
-        summary.put("ledgersThatLackCopies", underReplicated);
         String text = "%d ledgers with %d sealed entries; %d lack copies".formatted(ledgers, entries, underReplicated);
         if (repair) {
-            summary.put("ledgersMarked", marked);
+
             text += "; %d are marked for repair".formatted(marked);
         }
-        System.out.println(output.json() ? JsonOutput.line(summary) : text);
+        output.print(new CopySummary(ledgers, entries, underReplicated, repair ? marked : null), text);
     }
 }

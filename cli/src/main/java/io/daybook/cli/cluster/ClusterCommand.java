@@ -3,8 +3,6 @@ package io.daybook.cli.cluster;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
-import io.daybook.cli.output.JsonOutput;
-import io.daybook.cli.stream.StreamCommand;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ExitCode;
@@ -12,8 +10,6 @@ import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.retention.Janitor;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,6 +30,11 @@ import picocli.CommandLine.Option;
             ResumeGcCommand.class
         })
 public final class ClusterCommand extends CommandGroup {
+    /** The result of {@code cluster init}. */
+    record Initialized(String root, String instanceId) {}
+
+    /** The result of {@code cluster bind}: the ZooKeeper paths of the namespace and its cluster. */
+    record Binding(String namespace, String cluster) {}
 
     @Command(
             name = "init",
@@ -69,14 +70,10 @@ public final class ClusterCommand extends CommandGroup {
             if (acl) {
                 connection.protect(streamRoot);
             }
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("root", layout.root());
-            result.put("instanceId", Objects.requireNonNullElse(layout.instanceId(), "none"));
-            if (output.json()) {
-                System.out.println(JsonOutput.line(result));
-            } else {
-                System.out.println("cluster %s at %s".formatted(result.get("instanceId"), result.get("root")));
-            }
+            String instanceId = Objects.requireNonNullElse(layout.instanceId(), "none");
+            output.print(
+                    new Initialized(layout.root(), instanceId),
+                    "cluster %s at %s".formatted(instanceId, layout.root()));
             return ExitCode.OK;
         }
     }
@@ -99,10 +96,7 @@ public final class ClusterCommand extends CommandGroup {
         protected int run(Connection connection) {
             NamespaceLayout bound =
                     connection.binding(namespace.root, namespace.name).adopt().join();
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("namespace", bound.root());
-            result.put("cluster", connection.layout().root());
-            StreamCommand.print(result, output.json());
+            output.printFields(new Binding(bound.root(), connection.layout().root()));
             return ExitCode.OK;
         }
     }

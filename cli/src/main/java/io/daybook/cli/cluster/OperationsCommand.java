@@ -17,10 +17,12 @@ import picocli.CommandLine.Command;
                 "Lists the administrative operations in effect on bookies. These are drains and read-only flags, with the ledgers left on the bookie, maintenance windows, suspended garbage collection, and permissions to start without lost disks.",
         footer = {"", "Example: daybook cluster operations"})
 final class OperationsCommand extends ConnectedCommand {
+    /** One operation. {@code ledgersLeft} is a number for a read-only bookie, and an empty string otherwise. */
+    record OperationRow(String bookie, String operation, String until, Object ledgersLeft, String undoneBy) {}
 
     @Override
     protected int run(Connection connection) {
-        Table table = new Table("bookie", "operation", "until", "ledgersLeft", "undoneBy");
+        Table<OperationRow> table = new Table<>(OperationRow.class);
         try (RepairAccess access = connection.repairs()) {
             Drain drain = null;
             for (BookieOperation operation : BookieOperation.read(
@@ -33,15 +35,17 @@ final class OperationsCommand extends ConnectedCommand {
                     drain = drain == null ? new Drain(access, operation.bookie()) : drain.of(operation.bookie());
                     left = drain.step(true).join().ledgers();
                 }
-                table.row(
-                        operation.bookie(),
+                table.add(new OperationRow(
+                        operation.bookie().value(),
                         operation.kind().words(),
-                        operation.untilMillis() == 0 ? "" : Instant.ofEpochMilli(operation.untilMillis()),
+                        operation.untilMillis() == 0
+                                ? ""
+                                : Instant.ofEpochMilli(operation.untilMillis()).toString(),
                         left,
-                        operation.undoneBy());
+                        operation.undoneBy()));
             }
         }
-        table.print(System.out, output.json());
+        output.print(table);
         return ExitCode.OK;
     }
 }

@@ -23,6 +23,9 @@ import java.util.function.Function;
 public final class OtherCopiesCheck {
     private OtherCopiesCheck() {}
 
+    /** Entries without a readable copy. {@code lastEntry} is a number, or an empty string if the end is unknown. */
+    record RangeRow(String ledger, long firstEntry, Object lastEntry, String reason, String stream, String owner) {}
+
     /**
      * Reads every entry of {@code bookie} from the other bookies. If some have no intact copy, prints them and fails
      * the command.
@@ -79,23 +82,24 @@ public final class OtherCopiesCheck {
             List<LedgerId> ledgers,
             Function<LedgerId, Promise<List<OnlyCopies>>> search,
             OutputOptions output) {
-        LedgerTable table = new LedgerTable(access, "ledger", "firstEntry", "lastEntry", "reason");
+        LedgerTable<RangeRow> table = new LedgerTable<>(access, RangeRow.class);
         int failed = 0;
         try (Progress progress = new Progress("verifying copies", "ledgers", ledgers.size(), SystemClock.INSTANCE)) {
             for (int i = 0; i < ledgers.size(); i++) {
                 List<OnlyCopies> found = search.apply(ledgers.get(i)).join();
-                found.forEach(range -> table.row(
-                        range.ledger(),
-                        range.ledger(),
-                        range.first(),
-                        range.last() < 0 ? "" : range.last(),
-                        range.why()));
+                for (OnlyCopies range : found) {
+                    Object last = range.last() < 0 ? "" : range.last();
+                    table.add(
+                            range.ledger(),
+                            (stream, owner) -> new RangeRow(
+                                    range.ledger().toString(), range.first(), last, range.why(), stream, owner));
+                }
                 failed += found.isEmpty() ? 0 : 1;
                 progress.reach(i + 1);
             }
         }
         if (failed > 0) {
-            table.print(System.out, output.json());
+            table.print(output);
         }
         return failed;
     }

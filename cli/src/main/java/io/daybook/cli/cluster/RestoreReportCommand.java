@@ -36,6 +36,8 @@ final class RestoreReportCommand extends ConnectedCommand {
                     "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them")
     private boolean repair;
 
+    record ReportRow(String bookie, String reason, long count, String ledgers) {}
+
     @Override
     protected int run(Connection connection) {
         List<Versioned<RestoreReport>> reports = read(connection);
@@ -77,7 +79,7 @@ final class RestoreReportCommand extends ConnectedCommand {
 
     /** Prints a row per bookie and reason, and one for each bookie that has not reported. */
     static void print(Connection connection, @Nullable List<Versioned<RestoreReport>> reports, OutputOptions output) {
-        Table table = new Table("bookie", "reason", "count", "ledgers");
+        Table<ReportRow> table = new Table<>(ReportRow.class);
         if (reports != null) {
             SortedSet<BookieId> unreported =
                     new TreeSet<>(connection.registry().all(connection.loop()).join());
@@ -86,15 +88,15 @@ final class RestoreReportCommand extends ConnectedCommand {
                 if (report.complete()) {
                     unreported.remove(report.bookie());
                     if (report.count() == 0) {
-                        table.row(report.bookie(), "none", 0, "");
+                        table.add(new ReportRow(report.bookie().value(), "none", 0, ""));
                     }
                 }
                 report.ledgers()
-                        .forEach((reason, ranges) ->
-                                table.row(report.bookie(), reason.label(), ranges.count(), ranges.text()));
+                        .forEach((reason, ranges) -> table.add(
+                                new ReportRow(report.bookie().value(), reason.label(), ranges.count(), ranges.text())));
             }
-            unreported.forEach(bookie -> table.row(bookie, "unreported", 0, ""));
+            unreported.forEach(bookie -> table.add(new ReportRow(bookie.value(), "unreported", 0, "")));
         }
-        table.print(System.out, output.json());
+        output.print(table);
     }
 }

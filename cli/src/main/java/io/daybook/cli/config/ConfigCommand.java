@@ -1,5 +1,6 @@
 package io.daybook.cli.config;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.cli.output.JsonOutput;
@@ -45,24 +46,31 @@ public final class ConfigCommand extends CommandGroup {
                     "Prints every bookie, client and proxy setting, with its effective value and the source of that value.",
             footer = {"", "Example: daybook config show bookie.yaml"})
     static final class Show extends Base {
+        record SettingRow(
+                String key,
+                String value,
+                String from,
+                @JsonProperty("default") String defaultValue,
+                String bounds) {}
+
         @Override
         public Integer call() {
             ConfigTree tree = read();
             tree.check();
-            Table table = new Table("key", "value", "from", "default", "bounds");
+            Table<SettingRow> table = new Table<>(SettingRow.class);
             for (ConfigSetting setting : tree.settings()) {
                 String bounds = setting.min() == null && setting.max() == null
                         ? ""
                         : Objects.requireNonNullElse(setting.min(), "any") + " to "
                                 + Objects.requireNonNullElse(setting.max(), "any");
-                table.row(
+                table.add(new SettingRow(
                         setting.path(),
                         Objects.requireNonNullElse(setting.value(), ""),
                         setting.origin(),
                         Objects.requireNonNullElse(setting.byDefault(), "none"),
-                        bounds);
+                        bounds));
             }
-            table.print(System.out, output.json());
+            output.print(table);
             return ExitCode.OK;
         }
     }
@@ -72,14 +80,14 @@ public final class ConfigCommand extends CommandGroup {
             description = "Validates a configuration and prints all its problems. Exits with 7 if there are any.",
             footer = {"", "Example: daybook config check bookie.yaml"})
     static final class Check extends Base {
+        record Problems(List<String> problems) {}
+
         @Override
         public Integer call() {
             ConfigTree tree = read();
             List<String> problems = tree.problems();
             if (output.json()) {
-                Map<String, Object> result = new LinkedHashMap<>();
-                result.put("problems", problems);
-                System.out.println(JsonOutput.line(result));
+                JsonOutput.print(new Problems(problems));
             } else if (problems.isEmpty()) {
                 System.out.println("no problems");
             } else {
@@ -113,7 +121,7 @@ public final class ConfigCommand extends CommandGroup {
             if (output.json()) {
                 Map<String, Object> settings = new LinkedHashMap<>();
                 given.forEach(setting -> settings.put(setting.path(), Objects.requireNonNull(setting.value())));
-                System.out.println(JsonOutput.line(settings));
+                JsonOutput.print(settings);
             } else {
                 System.out.print(YamlFile.write(given));
             }

@@ -1,26 +1,25 @@
 package io.daybook.cli.connection;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.tls.TlsSettings;
 import io.daybook.bookie.disk.Directories;
-import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.tls.DevCertificates;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -67,17 +66,23 @@ public final class DevDiscovery {
             List<String> admins,
             @Nullable Path certificates)
             throws IOException {
-        Map<String, Object> endpoints = new LinkedHashMap<>();
-        endpoints.put("metadata", metadata);
-        endpoints.put("http", http);
-        endpoints.put("proxyAdmin", proxyAdmin);
-        endpoints.put("bookies", bookies);
-        endpoints.put("admin", admins);
-        endpoints.put("pid", ProcessHandle.current().pid());
-        if (certificates != null) {
-            endpoints.put("certificates", certificates.toAbsolutePath().toString());
+        // Use the streaming API, as parse() does, so that jackson-databind need not be loaded.
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
+            json.writeStartObject();
+            json.writeStringField("metadata", metadata);
+            json.writeStringField("http", http);
+            json.writeStringField("proxyAdmin", proxyAdmin);
+            writeArray(json, "bookies", bookies);
+            writeArray(json, "admin", admins);
+            json.writeNumberField("pid", ProcessHandle.current().pid());
+            if (certificates != null) {
+                json.writeStringField(
+                        "certificates", certificates.toAbsolutePath().toString());
+            }
+            json.writeEndObject();
         }
-        replace(data.resolve("endpoints.json"), JsonOutput.line(endpoints) + "\n");
+        replace(data.resolve("endpoints.json"), text + "\n");
         Path pointer = file();
         if (!Files.isDirectory(runtimeDirectory())) {
             Directories.make(
@@ -85,6 +90,11 @@ public final class DevDiscovery {
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         }
         replace(pointer, data.toAbsolutePath() + "\n");
+    }
+
+    private static void writeArray(JsonGenerator json, String field, List<String> values) throws IOException {
+        json.writeFieldName(field);
+        json.writeArray(values.toArray(String[]::new), 0, values.size());
     }
 
     /** Removes the files that {@link #write} wrote. The pointer file is kept if another cluster has replaced it. */

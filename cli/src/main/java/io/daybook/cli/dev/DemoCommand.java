@@ -31,9 +31,7 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -139,7 +137,10 @@ public final class DemoCommand implements Callable<Integer> {
         reader.close();
         StreamInfo info = namespace.describe(STREAM).join();
 
+        String digestIn = in.finish();
+        String digestOut = out.finish();
         return new Result(
+                in.records() == out.records() && digestIn.equals(digestOut),
                 in.records(),
                 out.records(),
                 in.bytes(),
@@ -147,12 +148,13 @@ public final class DemoCommand implements Callable<Integer> {
                 stopped,
                 writeSeconds,
                 readSeconds,
-                in.finish(),
-                out.finish());
+                digestIn,
+                digestOut);
     }
 
     /** The counts, durations and checksums of the records that were written and read. */
     private record Result(
+            boolean verified,
             long recordsIn,
             long recordsOut,
             long bytes,
@@ -161,27 +163,7 @@ public final class DemoCommand implements Callable<Integer> {
             double writeSeconds,
             double readSeconds,
             String digestIn,
-            String digestOut) {
-
-        boolean verified() {
-            return recordsIn == recordsOut && digestIn.equals(digestOut);
-        }
-
-        Map<String, Object> fields() {
-            Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("verified", verified());
-            fields.put("recordsIn", recordsIn);
-            fields.put("recordsOut", recordsOut);
-            fields.put("bytes", bytes);
-            fields.put("segments", segments);
-            fields.put("stoppedBookie", stoppedBookie);
-            fields.put("writeSeconds", writeSeconds);
-            fields.put("readSeconds", readSeconds);
-            fields.put("digestIn", digestIn);
-            fields.put("digestOut", digestOut);
-            return fields;
-        }
-    }
+            String digestOut) {}
 
     /** Crashes a bookie in the ensemble of the open segment: nothing is flushed, and its connections are reset. */
     private String crashOneBookie(EmbeddedBookies cluster, Connection connection, Namespace namespace) {
@@ -222,7 +204,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     private void print(Result result) {
         if (output.json()) {
-            System.out.println(JsonOutput.line(result.fields()));
+            JsonOutput.print(result);
             return;
         }
         double megabytes = result.bytes() / 1e6;

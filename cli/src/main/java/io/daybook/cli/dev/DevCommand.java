@@ -149,7 +149,7 @@ public final class DevCommand implements Callable<Integer> {
             String http = proxy.address().toString();
             String proxyAdmin = proxy.adminAddress().toString();
             boolean published = publish(directory, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
-            output.ready(uri, http, addresses);
+            new ReadyMessage(uri, http, addresses).print(output);
             System.err.println("the console is at http://%s/".formatted(proxyAdmin));
             try {
                 shutdown.await(cluster.ended());

@@ -1,14 +1,11 @@
 package io.daybook.cli.dev;
 
-import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import java.io.PrintStream;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.spi.ToolProvider;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +79,8 @@ public final class SimulateCommand implements Callable<Integer> {
     @Mixin
     private final OutputOptions output = new OutputOptions();
 
+    record Outcome(String layer, String scenario, long seed, long runs, boolean passed) {}
+
     @Override
     public Integer call() {
         if (runs != null && runs < 1) {
@@ -112,15 +111,7 @@ public final class SimulateCommand implements Callable<Integer> {
         }
         PrintStream report = output.json() ? System.err : System.out;
         int code = simulator.run(report, System.err, arguments.toArray(String[]::new));
-        if (output.json()) {
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("layer", layer);
-            result.put("scenario", scenario);
-            result.put("seed", first);
-            result.put("runs", count);
-            result.put("passed", code == ExitCode.OK);
-            System.out.println(JsonOutput.line(result));
-        }
+        output.printIfJson(new Outcome(layer, scenario, first, count, code == ExitCode.OK));
         return code;
     }
 }

@@ -6,6 +6,7 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.Ports;
 import io.daybook.cli.support.ShutdownSignal;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,7 +41,7 @@ public final class ZooKeeperCommand implements Callable<Integer> {
     public Integer call() {
         try (ShutdownSignal shutdown = new ShutdownSignal();
                 EmbeddedZooKeeper server = EmbeddedZooKeeper.start(data, Ports.check("--port", port))) {
-            output.ready(server.uri().toString());
+            new ReadyMessage(server.uri().toString(), null, List.of()).print(output);
             shutdown.await(server.ended());
         }
         return ExitCode.OK;

@@ -1,6 +1,5 @@
 package io.daybook.cli.ledger;
 
-import io.daybook.admin.cluster.LedgerFields;
 import io.daybook.base.time.SystemClock;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
@@ -16,7 +15,6 @@ import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ConfirmOptions;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.DigestType;
-import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerEntry;
@@ -27,18 +25,15 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
-import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.Replication;
+import io.daybook.cli.output.TextOrBase64;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -116,16 +111,15 @@ public final class LedgerCommand extends CommandGroup {
                     .join();
         }
 
+        record Created(long ledger, String state, long lastEntry) {}
+
+        /** Prints the new ledger's id. {@code closed} is its final metadata, or null if it was left open. */
         void printId(LedgerWriter writer, @Nullable LedgerMetadata closed) {
-            if (output.json()) {
-                Map<String, Object> result = new LinkedHashMap<>();
-                result.put("ledger", writer.ledger().value());
-                result.put("state", closed == null ? "OPEN" : "CLOSED");
-                result.put("lastEntry", closed == null ? writer.lastAddConfirmed() : closed.lastEntry());
-                System.out.println(JsonOutput.line(result));
-            } else {
-                System.out.println(writer.ledger());
-            }
+            long id = writer.ledger().value();
+            Created result = closed == null
+                    ? new Created(id, "OPEN", writer.lastAddConfirmed())
+                    : new Created(id, "CLOSED", closed.lastEntry());
+            output.print(result, writer.ledger().toString());
         }
     }
 
@@ -283,12 +277,15 @@ public final class LedgerCommand extends CommandGroup {
             }
         }
 
+        record JsonEntry(
+                long entry,
+                @Nullable String value,
+                @Nullable String valueBase64) {}
+
         private void print(BufferedOutput out, LedgerEntry entry) {
             if (output.json()) {
-                Map<String, Object> row = new LinkedHashMap<>();
-                row.put("entry", entry.entryId());
-                BufferedOutput.putBytes(row, "value", entry.bytes());
-                out.line(JsonOutput.line(row));
+                TextOrBase64 value = TextOrBase64.of(entry.bytes());
+                out.line(JsonOutput.toBytes(new JsonEntry(entry.entryId(), value.text(), value.base64())));
             } else {
                 out.line(entry.bytes());
             }
@@ -304,43 +301,8 @@ public final class LedgerCommand extends CommandGroup {
         protected int run(Connection connection) {
             LedgerMetadata ledgerMetadata =
                     connection.ledgers().metadata(ledger()).join();
-            List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
-            print(connection, ledger(), ledgerMetadata, hints, output.json());
+            LedgerDetails.read(connection, ledger(), ledgerMetadata, null).print(output);
             return ExitCode.OK;
-        }
-    }
-
-    private static Map<String, Object> fields(
-            Connection connection, LedgerId ledger, LedgerMetadata ledgerMetadata, List<RepairHint> hints) {
-        Map<String, Object> fields = LedgerFields.of(ledger, ledgerMetadata, hints);
-        new LedgerOwners(connection).find(ledger, ledgerMetadata).addTo(fields);
-        return fields;
-    }
-
-    private static void print(
-            Connection connection,
-            LedgerId ledger,
-            LedgerMetadata ledgerMetadata,
-            List<RepairHint> hints,
-            boolean json) {
-        PrintStream out = System.out;
-        Map<String, Object> fields = fields(connection, ledger, ledgerMetadata, hints);
-        if (json) {
-            out.println(JsonOutput.line(fields));
-        } else {
-            fields.forEach((name, value) -> {
-                if (!(value instanceof List)) {
-                    out.printf("%-12s %s%n", name, value);
-                }
-            });
-            for (Fragment fragment : ledgerMetadata.fragments()) {
-                out.printf("%-12s from entry %d on %s%n", "fragment", fragment.firstEntry(), fragment.bookies());
-            }
-            for (RepairHint hint : hints) {
-                out.printf(
-                        "%-12s entries %d to %d may lack their copy on %s, slot %d of the fragment from entry %d%n",
-                        "to repair", hint.firstEntry(), hint.lastEntry(), hint.bookie(), hint.slot(), hint.fragment());
-            }
         }
     }
 
@@ -349,10 +311,12 @@ public final class LedgerCommand extends CommandGroup {
             description = "Lists all ledgers, with their streams and the owners of those streams.",
             footer = {"", "Example: daybook ledger list -o json"})
     static final class ListAll extends Base {
+        record LedgerRow(long ledger, String state, long lastEntry, long length, String stream, String owner) {}
+
         @Override
         protected int run(Connection connection) {
             List<LedgerId> ids = connection.ledgers().list().join();
-            Table table = new Table("ledger", "state", "lastEntry", "length", "stream", "owner");
+            Table<LedgerRow> table = new Table<>(LedgerRow.class);
             LedgerOwners owners = new LedgerOwners(connection);
             List<CompletableFuture<LedgerMetadata>> pendingMetadata = new ArrayList<>();
             for (LedgerId id : ids) {
@@ -363,16 +327,16 @@ public final class LedgerCommand extends CommandGroup {
                 if (ledgerMetadata != null) {
                     // Skip a ledger that was deleted after it was listed.
                     LedgerOwners.Usage use = owners.find(ids.get(i), ledgerMetadata);
-                    table.row(
+                    table.add(new LedgerRow(
                             ids.get(i).value(),
                             ledgerMetadata.state().name(),
                             ledgerMetadata.lastEntry(),
                             ledgerMetadata.length(),
                             use.stream(),
-                            use.owner());
+                            use.owner()));
                 }
             }
-            table.print(System.out, output.json());
+            output.print(table);
             return ExitCode.OK;
         }
     }
@@ -398,9 +362,8 @@ public final class LedgerCommand extends CommandGroup {
                     connection.ledgers().openAndRecover(ledger(), open()).join()) {
                 // Wait until the recovery's decisions are stored for 'ledger trace', before this process exits.
                 connection.ledgers().decisions(ledger()).join();
-                List<RepairHint> hints =
-                        connection.ledgers().repairHints(ledger()).join();
-                print(connection, ledger(), reader.metadata(), hints, output.json());
+                LedgerDetails.read(connection, ledger(), reader.metadata(), null)
+                        .print(output);
                 return ExitCode.OK;
             }
         }
@@ -416,21 +379,8 @@ public final class LedgerCommand extends CommandGroup {
         protected int run(Connection connection) {
             LedgerMetadata ledgerMetadata =
                     connection.ledgers().metadata(ledger()).join();
-            List<RepairHint> hints = connection.ledgers().repairHints(ledger()).join();
             List<String> decisions = connection.ledgers().decisions(ledger()).join();
-            if (output.json()) {
-                Map<String, Object> fields = fields(connection, ledger(), ledgerMetadata, hints);
-                fields.put("decisions", decisions);
-                System.out.println(JsonOutput.line(fields));
-                return ExitCode.OK;
-            }
-            print(connection, ledger(), ledgerMetadata, hints, false);
-            System.out.println();
-            if (decisions.isEmpty()) {
-                System.out.println(
-                        "no decisions were recorded: the writer had no failures, and the ledger was never recovered");
-            }
-            decisions.forEach(System.out::println);
+            LedgerDetails.read(connection, ledger(), ledgerMetadata, decisions).print(output);
             return ExitCode.OK;
         }
     }
@@ -451,6 +401,8 @@ public final class LedgerCommand extends CommandGroup {
 
         @Mixin
         private final ConfirmOptions confirm = new ConfirmOptions();
+
+        record Deletion(long ledger, boolean deleted) {}
 
         @Override
         protected int run(Connection connection) {
@@ -475,7 +427,7 @@ public final class LedgerCommand extends CommandGroup {
                 (force ? ledgers.deleteUnrecoverable(ledger(), open()) : ledgers.delete(ledger(), open())).join();
                 System.err.println("deleted " + description + consequence(use));
             }
-            output.deleted("ledger", ledger().value(), proceed);
+            output.printIfJson(new Deletion(ledger().value(), proceed));
             return ExitCode.OK;
         }
 

@@ -84,21 +84,6 @@ public final class LedgerOwners {
                             stream,
                             owner.isEmpty() ? "no owner" : "owner " + owner + (ownerLive ? "" : ", which has stopped"));
         }
-
-        /** Adds the stream, its namespace and its owner to the fields of a ledger, as far as they exist. */
-        void addTo(Map<String, Object> fields) {
-            if (!stream.isEmpty()) {
-                fields.put("stream", stream);
-                fields.put("namespace", namespace);
-            }
-            if (segment != null) {
-                fields.put("segment", segment.seq());
-            }
-            if (!owner.isEmpty()) {
-                fields.put("owner", owner);
-                fields.put("ownerLive", ownerLive);
-            }
-        }
     }
 
     private record StreamKey(String namespace, StreamId id) {}

@@ -1,42 +1,43 @@
 package io.daybook.cli.ledger;
 
+import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
-import java.io.PrintStream;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.function.BiFunction;
 
-/** A {@link Table} whose rows are about ledgers. It adds two last columns: the ledger's stream and its owner. */
-public final class LedgerTable {
+/**
+ * A {@link Table} with rows about ledgers. It looks up the stream and the stream's owner for each row.
+ *
+ * @param <R> the type of the rows
+ */
+public final class LedgerTable<R extends Record> {
     private final RepairAccess access;
     private final LedgerOwners owners;
-    private final Table table;
+    private final Table<R> table;
     private final Set<String> advice = new LinkedHashSet<>();
 
-    public LedgerTable(RepairAccess access, String... headings) {
+    public LedgerTable(RepairAccess access, Class<R> rowType) {
         this.access = access;
         this.owners = new LedgerOwners(access);
-        this.table = new Table(Stream.concat(Arrays.stream(headings), Stream.of("stream", "owner"))
-                .toArray(String[]::new));
+        this.table = new Table<>(rowType);
     }
 
-    /** Adds a row about {@code ledger}, with one cell for each heading that was given. */
-    public void row(LedgerId ledger, Object... cells) {
-        LedgerOwners.Usage use = owners.find(ledger, access.home().metadata());
-        String disposal = use.deletionAdvice(ledger);
-        if (disposal != null) {
-            advice.add(disposal);
+    /** Adds the row that {@code row} builds from the ledger's stream and owner, which are empty if there are none. */
+    public void add(LedgerId ledger, BiFunction<String, String, R> row) {
+        LedgerOwners.Usage usage = owners.find(ledger, access.home().metadata());
+        String deletionAdvice = usage.deletionAdvice(ledger);
+        if (deletionAdvice != null) {
+            advice.add(deletionAdvice);
         }
-        table.row(Stream.concat(Arrays.stream(cells), Stream.of(use.stream(), use.owner()))
-                .toArray());
+        table.add(row.apply(usage.stream(), usage.owner()));
     }
 
     /** Prints the rows. Advice on ledgers that their streams no longer need goes to standard error. */
-    public void print(PrintStream out, boolean json) {
-        table.print(out, json);
+    public void print(OutputOptions output) {
+        output.print(table);
         advice.forEach(System.err::println);
     }
 }

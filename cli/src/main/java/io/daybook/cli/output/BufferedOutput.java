@@ -3,11 +3,7 @@ package io.daybook.cli.output;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.Base64;
-import java.util.Map;
 
 /** Buffers output lines and writes them in large blocks. Not thread-safe. */
 public final class BufferedOutput {
@@ -54,20 +50,6 @@ public final class BufferedOutput {
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    /** Puts {@code bytes} as text if they are UTF-8, else as base64 under {@code name + "Base64"}. */
-    public static void putBytes(Map<String, Object> row, String name, byte[] bytes) {
-        try {
-            row.put(
-                    name,
-                    StandardCharsets.UTF_8
-                            .newDecoder()
-                            .decode(ByteBuffer.wrap(bytes))
-                            .toString());
-        } catch (CharacterCodingException notText) {
-            row.put(name + "Base64", Base64.getEncoder().encodeToString(bytes));
         }
     }
 }

@@ -1,13 +1,11 @@
 package io.daybook.cli.output;
 
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The {@code --output} option, which selects text or JSON for a command's result. */
 public final class OutputOptions {
+    private static final int NAME_WIDTH = 12;
 
     enum Format {
         TEXT,
@@ -21,37 +19,49 @@ public final class OutputOptions {
             description = "'text', or 'json' for one JSON value per line on standard output (default: text)")
     private Format format = Format.TEXT;
 
-    /** Prints the line that announces that a ZooKeeper server is ready. */
-    public void ready(String metadata) {
-        ready(metadata, null, List.of());
-    }
-
-    /** Prints the line that announces that a cluster is ready. {@code http} is the address of its proxy. */
-    public void ready(String metadata, @Nullable String http, List<String> bookies) {
+    /** Prints {@code result} as JSON, or {@code text} for text output. */
+    public void print(Record result, String text) {
         if (json()) {
-            Map<String, Object> line = new LinkedHashMap<>();
-            line.put("ready", true);
-            line.put("metadata", metadata);
-            if (http != null) {
-                line.put("http", http);
-            }
-            line.put("bookies", bookies);
-            line.put("pid", ProcessHandle.current().pid());
-            System.out.println(JsonOutput.line(line));
+            JsonOutput.print(result);
         } else {
-            System.out.println("ready metadata=" + metadata
-                    + (http == null ? "" : " http=" + http)
-                    + (bookies.isEmpty() ? "" : " bookies=" + String.join(",", bookies)));
+            System.out.println(text);
         }
     }
 
-    /** Says, as JSON only, whether a destructive command has done it. */
-    public void deleted(String kind, Object which, boolean done) {
+    /** Prints a table as one JSON object per row, or as aligned columns. */
+    public void print(Table<?> table) {
         if (json()) {
-            Map<String, Object> line = new LinkedHashMap<>();
-            line.put(kind, which);
-            line.put("deleted", done);
-            System.out.println(JsonOutput.line(line));
+            table.rows().forEach(JsonOutput::print);
+        } else {
+            table.textLines().forEach(System.out::println);
+        }
+    }
+
+    /** Prints a result as JSON, or as one line of name and value per field. The text omits null fields and lists. */
+    public void printFields(Record result) {
+        printFields(result, NAME_WIDTH);
+    }
+
+    /** Prints a result like {@link #printFields(Record)}, with the field names padded to {@code nameWidth}. */
+    public void printFields(Record result, int nameWidth) {
+        if (json()) {
+            JsonOutput.print(result);
+            return;
+        }
+        RecordFields fields = new RecordFields(result.getClass());
+        List<String> names = fields.names();
+        for (int i = 0; i < names.size(); i++) {
+            Object value = fields.value(result, i);
+            if (value != null && !(value instanceof List)) {
+                System.out.printf("%-" + nameWidth + "s %s%n", names.get(i), value);
+            }
+        }
+    }
+
+    /** Prints {@code result} if JSON was requested, and nothing otherwise. */
+    public void printIfJson(Record result) {
+        if (json()) {
+            JsonOutput.print(result);
         }
     }
 

@@ -1,55 +1,65 @@
 package io.daybook.cli.output;
 
-import java.io.PrintStream;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
 
-/** Rows under headings: aligned columns as text, one object per row as JSON. */
-public final class Table {
-    private final List<String> headings;
-    private final List<List<Object>> rows = new ArrayList<>();
+/**
+ * A list of result records, which {@link OutputOptions#print(Table)} prints as aligned columns or as one JSON object
+ * per row.
+ *
+ * @param <R> the type of the rows, whose component names are the column headings
+ */
+public final class Table<R extends Record> {
+    private static final int COLUMN_GAP = 2;
 
-    public Table(String... headings) {
-        this.headings = List.of(headings);
+    private final Class<R> rowType;
+    private final List<R> rows;
+
+    public Table(Class<R> rowType) {
+        this(rowType, List.of());
     }
 
-    public void row(Object... cells) {
-        rows.add(List.of(cells));
+    public Table(Class<R> rowType, List<R> rows) {
+        this.rowType = rowType;
+        this.rows = new ArrayList<>(rows);
     }
 
-    public void print(PrintStream out, boolean json) {
-        if (json) {
-            for (List<Object> row : rows) {
-                Map<String, Object> object = new LinkedHashMap<>();
-                for (int i = 0; i < headings.size(); i++) {
-                    object.put(headings.get(i), row.get(i));
-                }
-                out.println(JsonOutput.line(object));
-            }
-            return;
+    public void add(R row) {
+        rows.add(row);
+    }
+
+    List<R> rows() {
+        return rows;
+    }
+
+    /** Returns the line of headings, followed by one line per row. */
+    public List<String> textLines() {
+        RecordFields fields = new RecordFields(rowType);
+        List<String> headings = fields.names();
+        List<List<String>> lines = new ArrayList<>(List.of(headings));
+        for (R row : rows) {
+            lines.add(IntStream.range(0, headings.size())
+                    .mapToObj(column -> Objects.toString(fields.value(row, column), ""))
+                    .toList());
         }
         int[] widths = new int[headings.size()];
-        for (int i = 0; i < widths.length; i++) {
-            widths[i] = headings.get(i).length();
-            for (List<Object> row : rows) {
-                widths[i] = Math.max(widths[i], row.get(i).toString().length());
+        for (List<String> cells : lines) {
+            for (int column = 0; column < widths.length; column++) {
+                widths[column] = Math.max(widths[column], cells.get(column).length());
             }
         }
-        printRow(out, headings, widths);
-        rows.forEach(row -> printRow(out, row, widths));
+        return lines.stream().map(cells -> align(cells, widths)).toList();
     }
 
-    private static void printRow(PrintStream out, List<?> cells, int[] widths) {
+    private static String align(List<String> cells, int[] widths) {
         StringBuilder line = new StringBuilder();
-        for (int i = 0; i < widths.length; i++) {
-            String cell = cells.get(i).toString();
-            line.append(cell);
-            if (i < widths.length - 1) {
-                line.append(" ".repeat(widths[i] - cell.length() + 2));
-            }
+        int last = widths.length - 1;
+        for (int column = 0; column < last; column++) {
+            String cell = cells.get(column);
+            line.append(cell).append(" ".repeat(widths[column] - cell.length() + COLUMN_GAP));
         }
-        out.println(line);
+        return line.append(cells.get(last)).toString();
     }
 }

@@ -77,6 +77,8 @@ public final class ProxyCommand extends CommandGroup {
                 description = "port to listen on, or 0 for any free port (default: 3180)")
         private @Nullable Integer port;
 
+        record Ready(boolean ready, String http, String admin, long pid) {}
+
         @Override
         public Integer call() {
             namespace.check();
@@ -109,12 +111,11 @@ public final class ProxyCommand extends CommandGroup {
             try (ShutdownSignal shutdown = new ShutdownSignal();
                     ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings)) {
                 if (output.json()) {
-                    Map<String, Object> line = new LinkedHashMap<>();
-                    line.put("ready", true);
-                    line.put("http", proxy.address().toString());
-                    line.put("admin", proxy.adminAddress().toString());
-                    line.put("pid", ProcessHandle.current().pid());
-                    System.out.println(JsonOutput.line(line));
+                    JsonOutput.print(new Ready(
+                            true,
+                            proxy.address().toString(),
+                            proxy.adminAddress().toString(),
+                            ProcessHandle.current().pid()));
                 } else {
                     System.out.println("ready http=" + proxy.address());
                     System.err.println("the console is at http://%s/".formatted(proxy.adminAddress()));
@@ -143,18 +144,22 @@ public final class ProxyCommand extends CommandGroup {
         }
     }
 
+    record ProxyRow(String proxy, String state, long streams, long bytesPerS) {}
+
+    record StreamRow(String stream) {}
+
     private static void print(List<ProxyState> proxies, OutputOptions output) {
-        Table table = new Table("proxy", "state", "streams", "bytesPerS");
+        Table<ProxyRow> table = new Table<>(ProxyRow.class);
         for (ProxyState proxy : proxies.stream()
                 .sorted(Comparator.comparing(ProxyState::address))
                 .toList()) {
-            table.row(
+            table.add(new ProxyRow(
                     proxy.address().replaceFirst("^https?://", ""),
                     proxy.draining() ? "DRAINING" : "UP",
                     proxy.streams(),
-                    proxy.bytesPerSecond());
+                    proxy.bytesPerSecond()));
         }
-        table.print(System.out, output.json());
+        output.print(table);
     }
 
     @Command(
@@ -231,11 +236,11 @@ public final class ProxyCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            Table table = new Table("stream");
+            Table<StreamRow> table = new Table<>(StreamRow.class);
             try (ProxyConnection target = ProxyConnection.open(proxy, client)) {
-                target.proxies().owned(target.url()).join().forEach(table::row);
+                target.proxies().owned(target.url()).join().forEach(stream -> table.add(new StreamRow(stream)));
             }
-            table.print(System.out, output.json());
+            output.print(table);
             return ExitCode.OK;
         }
     }

@@ -3,11 +3,13 @@ package io.daybook.cli.stream;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.node.NullNode;
 import io.daybook.cli.input.LineReader;
 import io.daybook.cli.output.BufferedOutput;
 import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.output.TextOrBase64;
 import io.daybook.proxy.http.RecordJson;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
@@ -19,9 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -259,36 +259,55 @@ enum RecordEncoding {
             case RAW -> out.bytes(record.value());
             case BASE64 -> out.line(Base64.getEncoder().encodeToString(record.value()));
             case NDJSON -> out.line(RecordJson.toBytes(record));
-            case JSON -> out.line(JsonOutput.line(row(record)));
+            case JSON -> out.line(JsonOutput.toBytes(JsonRecord.of(record)));
         }
     }
 
-    private static Map<String, Object> row(ReadRecord record) {
-        Map<String, Object> row = new LinkedHashMap<>();
-        row.put("offset", record.offset());
-        row.put("timestamp", record.timestamp());
-        if (record.txid() != record.timestamp()) {
-            row.put("txid", record.txid());
+    /**
+     * A record in the {@link #JSON} format.
+     *
+     * @param txid null if it equals the timestamp
+     * @param headers null if there are none
+     * @param value a string, or a {@link NullNode} for a record without a value, which must be printed as JSON null
+     */
+    private record JsonRecord(
+            long offset,
+            long timestamp,
+            @Nullable Long txid,
+            @Nullable String key,
+            @Nullable String keyBase64,
+            @Nullable List<JsonHeader> headers,
+            @Nullable Object value,
+            @Nullable String valueBase64) {
+
+        static JsonRecord of(ReadRecord record) {
+            LogRecord content = record.content();
+            TextOrBase64 key = TextOrBase64.of(content.key());
+            TextOrBase64 value = TextOrBase64.of(content.value());
+            return new JsonRecord(
+                    record.offset(),
+                    record.timestamp(),
+                    record.txid() == record.timestamp() ? null : record.txid(),
+                    key.text(),
+                    key.base64(),
+                    content.headers().isEmpty()
+                            ? null
+                            : content.headers().stream().map(JsonHeader::of).toList(),
+                    content.value() == null ? NullNode.getInstance() : value.text(),
+                    value.base64());
         }
-        byte[] key = record.content().key();
-        if (key != null) {
-            BufferedOutput.putBytes(row, "key", key);
+    }
+
+    private record JsonHeader(
+            @Nullable String name,
+            @Nullable String nameBase64,
+            @Nullable String value,
+            @Nullable String valueBase64) {
+
+        static JsonHeader of(RecordHeader header) {
+            TextOrBase64 name = TextOrBase64.of(header.name());
+            TextOrBase64 value = TextOrBase64.of(header.value());
+            return new JsonHeader(name.text(), name.base64(), value.text(), value.base64());
         }
-        if (!record.content().headers().isEmpty()) {
-            List<Object> headers = new ArrayList<>();
-            for (RecordHeader header : record.content().headers()) {
-                Map<String, Object> one = new LinkedHashMap<>();
-                BufferedOutput.putBytes(one, "name", header.name());
-                BufferedOutput.putBytes(one, "value", header.value());
-                headers.add(one);
-            }
-            row.put("headers", headers);
-        }
-        if (record.content().value() == null) {
-            row.put("value", null);
-        } else {
-            BufferedOutput.putBytes(row, "value", record.value());
-        }
-        return row;
     }
 }

@@ -20,9 +20,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -204,16 +202,16 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
         return withKeyAndHeaders;
     }
 
+    /** The JSON result. {@code known} counts the records that were already stored, and is null without a producer. */
+    record Appended(
+            String stream,
+            long records,
+            long tail,
+            @Nullable Long known) {}
+
     private void print(long tail, long appended, long skipped) {
-        Map<String, Object> result = new LinkedHashMap<>();
-        result.put("stream", name());
-        result.put("records", appended);
-        result.put("tail", tail);
-        if (producer != null) {
-            result.put("known", skipped);
-        }
         if (output.json()) {
-            System.out.println(JsonOutput.line(result));
+            JsonOutput.print(new Appended(name(), appended, tail, producer == null ? null : skipped));
         } else {
             System.err.printf("appended %,d records to %s; its tail is %d%n", appended, name(), tail);
             if (skipped > 0) {

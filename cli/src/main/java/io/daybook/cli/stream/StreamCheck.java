@@ -25,9 +25,7 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.writer.TailCheck;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
@@ -55,6 +53,8 @@ final class StreamCheck extends ConnectedCommand {
     @Option(names = "--records", description = "also read every record")
     private boolean records;
 
+    record Findings(String stream, int segments, long records, List<String> problems) {}
+
     @Override
     protected void check() {
         namespace.check();
@@ -74,13 +74,8 @@ final class StreamCheck extends ConnectedCommand {
                 read = records ? read(stream, info, problems) : 0;
                 problems.addAll(checkTail(stream, connection));
             }
-            Map<String, Object> result = new LinkedHashMap<>();
-            result.put("stream", name);
-            result.put("segments", info.segments().size());
-            result.put("records", read);
-            result.put("problems", problems);
             if (output.json()) {
-                System.out.println(JsonOutput.line(result));
+                JsonOutput.print(new Findings(name, info.segments().size(), read, problems));
             } else {
                 problems.forEach(System.out::println);
                 System.err.printf(

@@ -8,7 +8,6 @@ import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.connection.ProxyAddressConverter;
 import io.daybook.cli.output.BufferedOutput;
 import io.daybook.cli.output.JsonOutput;
-import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ConfirmOptions;
@@ -20,11 +19,8 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -122,6 +118,10 @@ public final class StreamCommand extends CommandGroup {
         LogStream open(Namespace namespace) {
             return namespace.open(name).join();
         }
+
+        void printStream(StreamInfo info) {
+            StreamDetails.of(info).print(output);
+        }
     }
 
     /** The options that configure a new stream. */
@@ -201,7 +201,7 @@ public final class StreamCommand extends CommandGroup {
 
         @Override
         int run(Namespace namespace) {
-            print(options.create(namespace, name()).describe().join(), output.json());
+            printStream(options.create(namespace, name()).describe().join());
             return ExitCode.OK;
         }
     }
@@ -222,6 +222,8 @@ public final class StreamCommand extends CommandGroup {
         @Option(names = "--limit", paramLabel = "N", description = "list at most N names")
         private long limit = Long.MAX_VALUE;
 
+        record StreamName(String name) {}
+
         @Override
         protected void check() {
             super.check();
@@ -239,7 +241,10 @@ public final class StreamCommand extends CommandGroup {
                 int pageSize = (int) Math.min(PAGE_SIZE, left);
                 List<String> page = namespace.list(prefix, last, pageSize).join();
                 for (String name : page) {
-                    out.line(output.json() ? JsonOutput.line(Map.of("name", name)) : name);
+                    out.line(
+                            output.json()
+                                    ? JsonOutput.toBytes(new StreamName(name))
+                                    : name.getBytes(StandardCharsets.UTF_8));
                     last = name;
                 }
                 left = page.size() < pageSize ? 0 : left - pageSize;
@@ -256,61 +261,20 @@ public final class StreamCommand extends CommandGroup {
     static final class Info extends SingleStreamCommand {
         @Override
         int run(Namespace namespace) {
-            print(namespace.describe(name()).join(), output.json());
+            printStream(namespace.describe(name()).join());
             return ExitCode.OK;
         }
     }
 
-    public static void print(StreamInfo info, boolean json) {
-        Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put("name", info.name());
-        fields.put("id", info.id().toString());
-        fields.put("head", info.head());
-        fields.put("tail", info.tail());
-        fields.put("replication", info.config().replication().toString());
-        fields.put("retention", RetentionOptions.text(info.config().retention()));
-        fields.put("epoch", info.epoch());
-        fields.put("owner", info.owner() == null ? "none" : info.owner().toString());
-        fields.put("sealed", info.sealed());
-        fields.put("created", Instant.ofEpochMilli(info.createdMillis()).toString());
-        Table table = new Table("segment", "ledger", "state", "start", "end", "bytes");
-        List<Object> segments = new ArrayList<>();
-        for (StreamInfo.Segment segment : info.segments()) {
-            Map<String, Object> one = new LinkedHashMap<>();
-            one.put("sequence", segment.sequence());
-            one.put("ledger", segment.ledger());
-            one.put("state", segment.state());
-            one.put("start", segment.startOffset());
-            one.put("end", segment.endOffset());
-            one.put("bytes", segment.bytes());
-            segments.add(one);
-            table.row(one.values().toArray());
-        }
-        if (json) {
-            fields.put("segments", segments);
-        }
-        print(fields, json);
-        if (!json && !segments.isEmpty()) {
-            System.out.println();
-            table.print(System.out, false);
-        }
-    }
-
-    public static void print(Map<String, Object> fields, boolean json) {
-        if (json) {
-            System.out.println(JsonOutput.line(fields));
-        } else {
-            fields.forEach((name, value) -> System.out.printf("%-12s %s%n", name, value));
-        }
-    }
-
-    @Command(
+    public @Command(
             name = "delete",
             description = "Deletes a stream permanently. Its writer is fenced, and its name can be reused immediately.",
-            footer = {"", "Example: daybook stream delete numbers --yes"})
-    static final class Delete extends SingleStreamCommand {
+            footer = {"", "Example: daybook stream delete numbers --yes"}) static final class Delete
+            extends SingleStreamCommand {
         @Mixin
         private final ConfirmOptions confirm = new ConfirmOptions();
+
+        record Deletion(String stream, boolean deleted) {}
 
         @Override
         int run(Namespace namespace) {
@@ -322,7 +286,7 @@ public final class StreamCommand extends CommandGroup {
                 stream.delete().join();
                 System.err.println("deleted " + description);
             }
-            output.deleted("stream", name(), proceed);
+            output.printIfJson(new Deletion(name(), proceed));
             return ExitCode.OK;
         }
     }

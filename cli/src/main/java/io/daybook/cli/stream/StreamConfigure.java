@@ -52,7 +52,7 @@ final class StreamConfigure extends StreamCommand.SingleStreamCommand {
         boolean printOnly = retention.isEmpty() && segmentSize == null && segmentAge == null;
         StreamInfo info =
                 (printOnly ? namespace.describe(name()) : namespace.configure(name(), this::applyOptions)).join();
-        StreamCommand.print(info, output.json());
+        printStream(info);
         return ExitCode.OK;
     }
 }

@@ -13,8 +13,6 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -73,27 +71,22 @@ final class StreamCursors extends CommandGroup {
             description = "Lists the cursors of a stream, with their lag behind the tail.",
             footer = {"", "Example: daybook stream cursor list numbers"})
     static final class ListAll extends StreamCommand.SingleStreamCommand {
+        record CursorRow(String cursor, long offset, long behind, String holder, String updated) {}
+
         @Override
         int run(Namespace namespace) {
             LogStream stream = open(namespace);
             long tail = stream.tail().join();
-            Table table = new Table("cursor", "offset", "behind", "holder", "updated");
+            Table<CursorRow> table = new Table<>(CursorRow.class);
             for (CursorInfo cursor : stream.cursors().join()) {
-                Map<String, Object> row = new LinkedHashMap<>();
-                row.put("cursor", cursor.name());
-                row.put("offset", cursor.offset());
-                row.put("behind", Math.max(0, tail - cursor.offset()));
-                row.put("holder", cursor.holder().isEmpty() ? "none" : cursor.holder());
-                row.put("updated", Instant.ofEpochMilli(cursor.updatedMillis()).toString());
-                if (output.json()) {
-                    System.out.println(JsonOutput.line(row));
-                } else {
-                    table.row(row.values().toArray());
-                }
+                table.add(new CursorRow(
+                        cursor.name(),
+                        cursor.offset(),
+                        Math.max(0, tail - cursor.offset()),
+                        cursor.holder().isEmpty() ? "none" : cursor.holder(),
+                        Instant.ofEpochMilli(cursor.updatedMillis()).toString()));
             }
-            if (!output.json()) {
-                table.print(System.out, false);
-            }
+            output.print(table);
             return ExitCode.OK;
         }
     }
@@ -108,6 +101,8 @@ final class StreamCursors extends CommandGroup {
 
         @Option(names = "--take-over", description = "take over the cursor even if a consumer holds it")
         private boolean takeOver;
+
+        record Moved(String cursor, long offset) {}
 
         @Override
         protected void check() {
@@ -136,7 +131,7 @@ final class StreamCursors extends CommandGroup {
                         offset, name(), head);
             }
             if (output.json()) {
-                System.out.println(JsonOutput.line(Map.of("cursor", cursor(), "offset", offset)));
+                JsonOutput.print(new Moved(cursor(), offset));
             } else {
                 System.err.println("cursor %s of stream %s is now at offset %d".formatted(cursor(), name(), offset));
             }
@@ -152,13 +147,15 @@ final class StreamCursors extends CommandGroup {
         @Mixin
         private final ConfirmOptions confirm = new ConfirmOptions();
 
+        record Deletion(String cursor, boolean deleted) {}
+
         @Override
         int run(Namespace namespace) {
             boolean proceed = confirm.proceed("delete cursor %s of stream %s".formatted(cursor(), name()));
             if (proceed && !namespace.deleteCursor(name(), cursor()).join()) {
                 throw new CommandFailure(ExitCode.NOT_FOUND, "stream %s has no cursor %s".formatted(name(), cursor()));
             }
-            output.deleted("cursor", cursor(), proceed);
+            output.printIfJson(new Deletion(cursor(), proceed));
             return ExitCode.OK;
         }
     }

@@ -3,8 +3,6 @@ package io.daybook.cli.stream;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.StreamConfig;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -17,6 +15,8 @@ import picocli.CommandLine.Mixin;
 final class StreamDefaults extends StreamCommand.Base {
     @Mixin
     private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
+
+    record Defaults(String replication, String segmentSize, String retention) {}
 
     @Override
     protected void check() {
@@ -31,11 +31,10 @@ final class StreamDefaults extends StreamCommand.Base {
         if (!after.equals(before)) {
             namespace.setDefaults(after).join();
         }
-        Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put("replication", after.replication().toString());
-        fields.put("segmentSize", after.segmentSizeMax().toString());
-        fields.put("retention", RetentionOptions.text(after.retention()));
-        StreamCommand.print(fields, output.json());
+        output.printFields(new Defaults(
+                after.replication().toString(),
+                after.segmentSizeMax().toString(),
+                RetentionOptions.text(after.retention())));
         return ExitCode.OK;
     }
 }

@@ -31,7 +31,7 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
         if (confirm.proceed("abandon segment %d of stream %s and its records".formatted(segment, name()))) {
             stream.forceClose(segment).join();
         }
-        StreamCommand.print(stream.describe().join(), output.json());
+        printStream(stream.describe().join());
         return ExitCode.OK;
     }
 }

@@ -19,7 +19,7 @@ final class StreamRename extends StreamCommand.SingleStreamCommand {
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
         stream.rename(newName).join();
-        StreamCommand.print(stream.describe().join(), output.json());
+        printStream(stream.describe().join());
         return ExitCode.OK;
     }
 }

@@ -35,7 +35,7 @@ final class StreamSeal extends StreamCommand.SingleStreamCommand {
             stream.seal(takeOver ? WriterOptions.takingOver() : WriterOptions.waiting(OWNERSHIP_TIMEOUT))
                     .join();
         }
-        StreamCommand.print(stream.describe().join(), output.json());
+        printStream(stream.describe().join());
         return ExitCode.OK;
     }
 }

@@ -41,7 +41,7 @@ final class StreamTruncate extends StreamCommand.SingleStreamCommand {
                 .formatted(name(), now.head(), now.tail(), Positions.text(before)))) {
             now = stream.truncate(before).join();
         }
-        StreamCommand.print(now, output.json());
+        printStream(now);
         return ExitCode.OK;
     }
 

@@ -61,6 +61,8 @@ public final class TlsCommand extends CommandGroup {
         @Mixin
         private final OutputOptions output = new OutputOptions();
 
+        record CertificateRow(String peer, String file, String until) {}
+
         /** A peer argument, parsed. */
         private record PeerRequest(String kind, String name, List<String> hosts) {}
 
@@ -74,14 +76,16 @@ public final class TlsCommand extends CommandGroup {
                 requests.add(parse(peer));
             }
             CertificateAuthority authority = CertificateAuthority.openOrCreate(directory, cluster);
-            Table table = new Table("peer", "file", "until");
+            Table<CertificateRow> table = new Table<>(CertificateRow.class);
             for (PeerRequest each : requests) {
                 CertificateAuthority.Issued issued =
                         authority.issue(each.kind, each.name, each.hosts, Duration.ofDays(days));
-                table.row(
-                        issued.peer(), issued.file().toString(), issued.until().toString());
+                table.add(new CertificateRow(
+                        issued.peer().toString(),
+                        issued.file().toString(),
+                        issued.until().toString()));
             }
-            table.print(System.out, output.json());
+            output.print(table);
             return ExitCode.OK;
         }
 

@@ -1,0 +1,24 @@
+package io.daybook.cli.dev;
+
+import io.daybook.cli.output.OutputOptions;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first line of output of {@code dev} and {@code zookeeper}, which announces that the servers accept requests.
+ *
+ * @param http the proxy's address, or null if there is no proxy
+ */
+record ReadyMessage(
+        boolean ready, String metadata, @Nullable String http, List<String> bookies, long pid) {
+    ReadyMessage(String metadata, @Nullable String http, List<String> bookies) {
+        this(true, metadata, http, bookies, ProcessHandle.current().pid());
+    }
+
+    void print(OutputOptions output) {
+        output.print(
+                this,
+                "ready metadata=" + metadata + (http == null ? "" : " http=" + http)
+                        + (bookies.isEmpty() ? "" : " bookies=" + String.join(",", bookies)));
+    }
+}

@@ -1,0 +1,39 @@
+package io.daybook.cli.output;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the components of a result record for text output, under the same names as in JSON but without databind. */
+final class RecordFields {
+    private final List<Method> accessors;
+
+    RecordFields(Class<? extends Record> type) {
+        accessors = Arrays.stream(type.getRecordComponents())
+                .map(RecordComponent::getAccessor)
+                .toList();
+        accessors.forEach(accessor -> accessor.setAccessible(true));
+    }
+
+    List<String> names() {
+        return accessors.stream().map(RecordFields::name).toList();
+    }
+
+    private static String name(Method accessor) {
+        JsonProperty renamed = accessor.getAnnotation(JsonProperty.class);
+        return renamed == null ? accessor.getName() : renamed.value();
+    }
+
+    /** Returns the value of the component at {@code index}. */
+    @Nullable
+    Object value(Record record, int index) {
+        try {
+            return accessors.get(index).invoke(record);
+        } catch (ReflectiveOperationException bug) {
+            throw new IllegalStateException("cannot read " + accessors.get(index), bug);
+        }
+    }
+}

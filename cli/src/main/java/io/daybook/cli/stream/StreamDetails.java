@@ -1,0 +1,67 @@
+package io.daybook.cli.stream;
+
+import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
+import io.daybook.stream.StreamInfo;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+
+/** The result of {@code stream info}, and of the commands that print a stream after changing it. */
+record StreamDetails(
+        String name,
+        String id,
+        long head,
+        long tail,
+        String replication,
+        String retention,
+        long epoch,
+        String owner,
+        boolean sealed,
+        String created,
+        List<SegmentDetails> segments) {
+
+    record SegmentDetails(long sequence, long ledger, String state, long start, long end, long bytes) {
+        static SegmentDetails of(StreamInfo.Segment segment) {
+            return new SegmentDetails(
+                    segment.sequence(),
+                    segment.ledger(),
+                    segment.state(),
+                    segment.startOffset(),
+                    segment.endOffset(),
+                    segment.bytes());
+        }
+
+        SegmentRow toRow() {
+            return new SegmentRow(sequence, ledger, state, start, end, bytes);
+        }
+    }
+
+    /** A segment in text output, where the first column has a different name than in JSON. */
+    record SegmentRow(long segment, long ledger, String state, long start, long end, long bytes) {}
+
+    static StreamDetails of(StreamInfo info) {
+        return new StreamDetails(
+                info.name(),
+                info.id().toString(),
+                info.head(),
+                info.tail(),
+                info.config().replication().toString(),
+                RetentionOptions.text(info.config().retention()),
+                info.epoch(),
+                Objects.toString(info.owner(), "none"),
+                info.sealed(),
+                Instant.ofEpochMilli(info.createdMillis()).toString(),
+                info.segments().stream().map(SegmentDetails::of).toList());
+    }
+
+    void print(OutputOptions output) {
+        output.printFields(this);
+        if (!output.json() && !segments.isEmpty()) {
+            System.out.println();
+            output.print(new Table<>(
+                    SegmentRow.class,
+                    segments.stream().map(SegmentDetails::toRow).toList()));
+        }
+    }
+}
