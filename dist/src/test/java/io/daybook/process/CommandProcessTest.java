@@ -104,7 +104,7 @@ class CommandProcessTest {
         assumeFalse(interruptsAreIgnored(), "this test was started with SIGINT ignored, and so are its processes");
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString(), "DAYBOOK_METADATA", "");
         Path data = directory.resolve("data");
-        List<String> dev = List.of("dev", "--bookies", "1", "--data", data.toString());
+        List<String> dev = DaybookProcess.devOnFreePorts("--bookies", "1", "--data", data.toString());
         Path note = directory.resolve("daybook").resolve("dev");
 
         try (DaybookProcess running = DaybookProcess.start(directory.resolve("dev.log"), runtime, dev)) {

@@ -193,4 +193,11 @@ final class DaybookProcess implements AutoCloseable {
             kill();
         }
     }
+
+    /** Returns the arguments of a {@code daybook dev} that does not try to use the standard ports. */
+    static List<String> devOnFreePorts(String... options) {
+        List<String> arguments = new ArrayList<>(List.of("dev", "--zookeeper-port", "0", "--http-port", "0"));
+        arguments.addAll(List.of(options));
+        return arguments;
+    }
 }

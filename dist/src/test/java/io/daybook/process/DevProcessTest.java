@@ -24,7 +24,7 @@ class DevProcessTest {
     @Test
     void recordsFromHttpAndTheCommandLineSurviveARestart(@TempDir Path directory) throws Exception {
         Path data = directory.resolve("data");
-        try (DaybookProcess dev = start(directory, "dev", "--data", data.toString())) {
+        try (DaybookProcess dev = startDev(directory, "--data", data.toString())) {
             String ready = dev.awaitReady();
             byte[] input = "one\n".getBytes(StandardCharsets.UTF_8);
             Ran.daybook(input, "stream", "append", "orders", "--create", "--metadata", field(ready, "metadata"))
@@ -48,7 +48,7 @@ class DevProcessTest {
 
         String origin = "http://localhost:5173";
         try (DaybookProcess dev =
-                start(directory, "dev", "--data", data.toString(), "--set", "proxy.cors.origins=" + origin)) {
+                startDev(directory, "--data", data.toString(), "--set", "proxy.cors.origins=" + origin)) {
             String streams = "http://" + field(dev.awaitReady(), "http") + "/v1/streams";
             assertThat(get(HttpRequest.newBuilder(URI.create(streams)).header("Origin", origin)))
                     .as("the proxy applies its settings")
@@ -70,6 +70,10 @@ class DevProcessTest {
         return HttpClient.newHttpClient()
                 .send(request.build(), BodyHandlers.ofString())
                 .body();
+    }
+
+    private static DaybookProcess startDev(Path directory, String... options) throws IOException {
+        return start(directory, DaybookProcess.devOnFreePorts(options).toArray(String[]::new));
     }
 
     /** Starts a command that can find only this test's dev cluster. */

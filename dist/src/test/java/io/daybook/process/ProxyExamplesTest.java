@@ -34,7 +34,7 @@ class ProxyExamplesTest {
         dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
-                List.of("dev", "--data", directory.resolve("data").toString()));
+                DaybookProcess.devOnFreePorts("--data", directory.resolve("data").toString()));
         Matcher http = Pattern.compile("http=(\\S+)").matcher(dev.awaitReady());
         assertThat(http.find()).isTrue();
         proxy = "http://" + http.group(1);

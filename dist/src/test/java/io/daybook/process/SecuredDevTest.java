@@ -42,7 +42,7 @@ final class SecuredDevTest {
     private DaybookProcess dev(String... more) throws Exception {
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString());
         List<String> words = new ArrayList<>(
-                List.of("dev", "--tls", "--data", directory.resolve("data").toString()));
+                DaybookProcess.devOnFreePorts("--tls", "--data", directory.resolve("data").toString()));
         words.addAll(List.of(more));
         DaybookProcess dev = DaybookProcess.start(directory.resolve("dev.log"), runtime, words);
         dev.awaitReady();

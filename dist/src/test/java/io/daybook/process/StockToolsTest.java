@@ -88,7 +88,7 @@ class StockToolsTest {
         dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
-                List.of("dev", "--data", directory.resolve("data").toString()));
+                DaybookProcess.devOnFreePorts("--data", directory.resolve("data").toString()));
         String ready = dev.awaitReady();
         address = find("http=(\\S+)", ready);
         metadata = find("(zk\\S*://\\S+)", ready);

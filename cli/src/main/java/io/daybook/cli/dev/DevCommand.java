@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -46,6 +47,10 @@ public final class DevCommand implements Callable<Integer> {
     /** Short, so that commands that write directly do not wait long for a stream that the proxy owns. */
     private static final String IDLE_RELEASE = "1s";
 
+    // The standard ports, which the examples in the documentation use.
+    private static final int ZOOKEEPER_PORT = 2181;
+    private static final int PROXY_PORT = 3180;
+
     @Option(
             names = "--data",
             paramLabel = "DIR",
@@ -61,14 +66,12 @@ public final class DevCommand implements Callable<Integer> {
 
     @Option(
             names = "--zookeeper-port",
-            paramLabel = "P",
-            defaultValue = "0",
-            description = "port of ZooKeeper, 0 for any free one (default)")
-    private int zooKeeperPort;
+            paramLabel = "PORT", description = "port of ZooKeeper, or 0 for any free port (default: " + ZOOKEEPER_PORT + " if it is free, otherwise any free port)")
+    private @Nullable Integer zooKeeperPort;
 
     @Option(
             names = "--bookie-port",
-            paramLabel = "P0",
+            paramLabel = "PORT",
             defaultValue = "0",
             description =
                     "port of the first bookie, with the other bookies on the following ports (default: any free ports)")
@@ -76,10 +79,8 @@ public final class DevCommand implements Callable<Integer> {
 
     @Option(
             names = "--http-port",
-            paramLabel = "P",
-            defaultValue = "0",
-            description = "port of the proxy, 0 for any free one (default)")
-    private int httpPort;
+            paramLabel = "PORT", description = "port of the proxy, or 0 for any free port (default: " + PROXY_PORT + " if it is free, otherwise any free port)")
+    private @Nullable Integer httpPort;
 
     @Option(
             names = "--tls",
@@ -102,9 +103,9 @@ public final class DevCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.USAGE, "--bookies is %d; one process runs 1 to 16 bookies".formatted(bookies));
         }
-        Ports.check("--zookeeper-port", zooKeeperPort);
-        Ports.check("--http-port", httpPort);
-        if (httpPort != 0 && settings.containsKey("proxy.port")) {
+        Ports.check("--zookeeper-port", Objects.requireNonNullElse(zooKeeperPort, 0));
+        int requestedHttpPort = Ports.check("--http-port", Objects.requireNonNullElse(httpPort, 0));
+        if (requestedHttpPort != 0 && settings.containsKey("proxy.port")) {
             throw new CommandFailure(ExitCode.USAGE, "--http-port and --set proxy.port are the same setting; keep one");
         }
         Ports.check("--bookie-port", bookiePort == 0 ? 0 : bookiePort + bookies - 1);
@@ -125,15 +126,18 @@ public final class DevCommand implements Callable<Integer> {
 
     private void run(ShutdownSignal shutdown, Path directory, ClientOptions.Settings clientSettings) throws Exception {
         DevCertificates certificates = tls ? DevCertificates.openOrCreate(directory.resolve("certificates")) : null;
+        PortChoice zooKeeperChoice = PortChoice.of(zooKeeperPort, ZOOKEEPER_PORT);
+        // If --set has proxy.port, then proxyConfig() uses that value and the standard port does not apply.
+        PortChoice proxyChoice = PortChoice.of(settings.containsKey("proxy.port") ? Integer.valueOf(0) : httpPort, PROXY_PORT);
         EmbeddedBookies.Options options = EmbeddedBookies.Options.of(bookies)
                 .in(directory)
-                .ports(zooKeeperPort, bookiePort)
+                .ports(zooKeeperChoice.port(), bookiePort)
                 .tuned(chosen -> bookieConfig(chosen, certificates));
         ClientConfig client = certificates == null
                 ? clientSettings.client()
                 : clientSettings.client().withTls(DevCertificates.clientSettings(certificates.directory()));
         LastAddress last = new LastAddress(directory.resolve("proxy-endpoint"));
-        ProxyConfig proxyConfig = proxyConfig(directory, httpPort != 0 ? httpPort : last.freePort());
+        ProxyConfig proxyConfig = proxyConfig(directory, proxyChoice.port() != 0 ? proxyChoice.port() : last.freePort());
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
                 ProxyProcess proxy = Connection.startProxy(
@@ -150,6 +154,8 @@ public final class DevCommand implements Callable<Integer> {
             String proxyAdmin = proxy.adminAddress().toString();
             boolean published = publish(directory, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
             new ReadyMessage(uri, http, addresses).print(output);
+            zooKeeperChoice.notice("ZooKeeper", cluster.uri().servers().get(0).port()).ifPresent(System.err::println);
+            proxyChoice.notice("the proxy", proxy.address().port()).ifPresent(System.err::println);
             System.err.println("the console is at http://%s/".formatted(proxyAdmin));
             try {
                 shutdown.await(cluster.ended());
