@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
 final class HelpCommand implements Runnable {
 
     @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it before it calls run
+    @SuppressWarnings("NullAway.Init") // picocli injects this field
     private CommandSpec spec;
 
     @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "the command, such as 'stream read'")

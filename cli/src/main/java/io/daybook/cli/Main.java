@@ -109,6 +109,7 @@ public final class Main extends CommandGroup {
                 .setExecutionExceptionHandler(reporter)
                 .setExecutionStrategy(reporter::execute);
         Converters.register(program);
+        HelpLayout.install(program);
         return program;
     }
 }

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -34,7 +33,8 @@ class ProxyExamplesTest {
         dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
-                DaybookProcess.devOnFreePorts("--data", directory.resolve("data").toString()));
+                DaybookProcess.devOnFreePorts(
+                        "--data", directory.resolve("data").toString()));
         Matcher http = Pattern.compile("http=(\\S+)").matcher(dev.awaitReady());
         assertThat(http.find()).isTrue();
         proxy = "http://" + http.group(1);

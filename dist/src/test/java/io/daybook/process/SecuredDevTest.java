@@ -41,8 +41,8 @@ final class SecuredDevTest {
 
     private DaybookProcess dev(String... more) throws Exception {
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString());
-        List<String> words = new ArrayList<>(
-                DaybookProcess.devOnFreePorts("--tls", "--data", directory.resolve("data").toString()));
+        List<String> words = new ArrayList<>(DaybookProcess.devOnFreePorts(
+                "--tls", "--data", directory.resolve("data").toString()));
         words.addAll(List.of(more));
         DaybookProcess dev = DaybookProcess.start(directory.resolve("dev.log"), runtime, words);
         dev.awaitReady();

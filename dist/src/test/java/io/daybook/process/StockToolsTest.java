@@ -88,7 +88,8 @@ class StockToolsTest {
         dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
-                DaybookProcess.devOnFreePorts("--data", directory.resolve("data").toString()));
+                DaybookProcess.devOnFreePorts(
+                        "--data", directory.resolve("data").toString()));
         String ready = dev.awaitReady();
         address = find("http=(\\S+)", ready);
         metadata = find("(zk\\S*://\\S+)", ready);

@@ -70,7 +70,7 @@ abstract class BenchLoad implements Callable<Integer> {
     private final LoadOptions load = new LoadOptions();
 
     @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it before it calls
+    @SuppressWarnings("NullAway.Init") // picocli injects this field
     private CommandSpec spec;
 
     @Option(

@@ -69,7 +69,7 @@ public final class BookieCommand extends CommandGroup {
         private final OutputOptions output = new OutputOptions();
 
         @Spec
-        @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
+        @SuppressWarnings("NullAway.Init") // picocli injects this field
         private CommandSpec spec;
 
         @Override

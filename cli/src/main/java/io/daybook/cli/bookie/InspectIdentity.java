@@ -59,7 +59,7 @@ final class InspectIdentity implements Callable<Integer> {
     private final OutputOptions output = new OutputOptions();
 
     @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
+    @SuppressWarnings("NullAway.Init") // picocli injects this field
     private CommandSpec spec;
 
     private final List<IdentityClaim> claims = new ArrayList<>();

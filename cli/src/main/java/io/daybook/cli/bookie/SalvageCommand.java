@@ -48,7 +48,7 @@ final class SalvageCommand implements Callable<Integer> {
     private Path into = Path.of("");
 
     @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
+    @SuppressWarnings("NullAway.Init") // picocli injects this field
     private CommandSpec spec;
 
     /** A range of lost entries. {@code certain} is false if the bookie may never have had them. */

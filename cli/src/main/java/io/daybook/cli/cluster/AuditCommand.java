@@ -125,7 +125,7 @@ public final class AuditCommand extends ConnectedCommand {
                     ? ""
                     : Instant.ofEpochMilli(mark.sinceMillis()).toString();
             mark.missing().forEach((bookie, reasons) -> {
-                String reason = reasons.stream().map(RepairReason::words).collect(Collectors.joining(", "));
+                String reason = reasons.stream().map(RepairReason::description).collect(Collectors.joining(", "));
                 table.add(
                         mark.ledger(),
                         (stream, owner) -> new MarkRow(

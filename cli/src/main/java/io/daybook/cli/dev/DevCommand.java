@@ -66,7 +66,9 @@ public final class DevCommand implements Callable<Integer> {
 
     @Option(
             names = "--zookeeper-port",
-            paramLabel = "PORT", description = "port of ZooKeeper, or 0 for any free port (default: " + ZOOKEEPER_PORT + " if it is free, otherwise any free port)")
+            paramLabel = "PORT",
+            description = "port of ZooKeeper, or 0 for any free port (default: " + ZOOKEEPER_PORT
+                    + " if it is free, otherwise any free port)")
     private @Nullable Integer zooKeeperPort;
 
     @Option(
@@ -79,7 +81,9 @@ public final class DevCommand implements Callable<Integer> {
 
     @Option(
             names = "--http-port",
-            paramLabel = "PORT", description = "port of the proxy, or 0 for any free port (default: " + PROXY_PORT + " if it is free, otherwise any free port)")
+            paramLabel = "PORT",
+            description = "port of the proxy, or 0 for any free port (default: " + PROXY_PORT
+                    + " if it is free, otherwise any free port)")
     private @Nullable Integer httpPort;
 
     @Option(
@@ -128,7 +132,8 @@ public final class DevCommand implements Callable<Integer> {
         DevCertificates certificates = tls ? DevCertificates.openOrCreate(directory.resolve("certificates")) : null;
         PortChoice zooKeeperChoice = PortChoice.of(zooKeeperPort, ZOOKEEPER_PORT);
         // If --set has proxy.port, then proxyConfig() uses that value and the standard port does not apply.
-        PortChoice proxyChoice = PortChoice.of(settings.containsKey("proxy.port") ? Integer.valueOf(0) : httpPort, PROXY_PORT);
+        PortChoice proxyChoice =
+                PortChoice.of(settings.containsKey("proxy.port") ? Integer.valueOf(0) : httpPort, PROXY_PORT);
         EmbeddedBookies.Options options = EmbeddedBookies.Options.of(bookies)
                 .in(directory)
                 .ports(zooKeeperChoice.port(), bookiePort)
@@ -137,7 +142,8 @@ public final class DevCommand implements Callable<Integer> {
                 ? clientSettings.client()
                 : clientSettings.client().withTls(DevCertificates.clientSettings(certificates.directory()));
         LastAddress last = new LastAddress(directory.resolve("proxy-endpoint"));
-        ProxyConfig proxyConfig = proxyConfig(directory, proxyChoice.port() != 0 ? proxyChoice.port() : last.freePort());
+        ProxyConfig proxyConfig =
+                proxyConfig(directory, proxyChoice.port() != 0 ? proxyChoice.port() : last.freePort());
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
                 ProxyProcess proxy = Connection.startProxy(
@@ -154,7 +160,9 @@ public final class DevCommand implements Callable<Integer> {
             String proxyAdmin = proxy.adminAddress().toString();
             boolean published = publish(directory, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
             new ReadyMessage(uri, http, addresses).print(output);
-            zooKeeperChoice.notice("ZooKeeper", cluster.uri().servers().get(0).port()).ifPresent(System.err::println);
+            zooKeeperChoice
+                    .notice("ZooKeeper", cluster.uri().servers().get(0).port())
+                    .ifPresent(System.err::println);
             proxyChoice.notice("the proxy", proxy.address().port()).ifPresent(System.err::println);
             System.err.println("the console is at http://%s/".formatted(proxyAdmin));
             try {

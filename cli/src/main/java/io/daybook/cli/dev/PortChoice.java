@@ -40,6 +40,9 @@ record PortChoice(int port, int busyPort) {
 
     /** Returns a message for the user if the standard port was replaced by another one. */
     Optional<String> notice(String server, int actualPort) {
-        return busyPort == 0 || busyPort == actualPort ? Optional.empty() : Optional.of("port %d is in use, so %s listens on port %d instead".formatted(busyPort, server, actualPort));
+        return busyPort == 0 || busyPort == actualPort
+                ? Optional.empty()
+                : Optional.of(
+                        "port %d is in use, so %s listens on port %d instead".formatted(busyPort, server, actualPort));
     }
 }

@@ -8,7 +8,7 @@ import picocli.CommandLine.Spec;
 public abstract class CommandGroup implements Runnable {
 
     @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it before it calls run
+    @SuppressWarnings("NullAway.Init") // picocli injects this field
     private CommandSpec spec;
 
     @Override
