@@ -1,4 +1,4 @@
-// Shows the page that the address names, and keeps it up to date.
+// The console's entry point. Renders the page that the URL fragment selects, and keeps it up to date.
 
 import { h, show } from "./dom.js";
 import { follow, state } from "./live.js";
@@ -15,47 +15,49 @@ const LINKS = [["", "Overview"], ["bookies", "Bookies"], ["ledgers", "Ledgers"],
 const top = document.getElementById("top");
 const main = document.getElementById("main");
 let current = { name: "", page: overview, detail: undefined };
-let drawn = 0; // number of the frame that is asked for, 0 for none
+// The id of the requested animation frame, or 0 if none is pending.
+let pendingFrame = 0;
 
-/** What the address says: #/page/detail. */
+/** Parses the URL fragment, which has the form #/page/detail. */
 function target() {
   const [name = "", detail] = location.hash.replace(/^#\/?/, "").split("/").map(decode);
   return { name, detail: detail || undefined, page: PAGES[name] };
 }
 
-function decode(step) {
+function decode(segment) {
   try {
-    return decodeURIComponent(step);
+    return decodeURIComponent(segment);
   } catch {
-    return step;
+    return segment;
   }
 }
 
-/** Draws with the next frame, however many changes come before it. */
+/** Schedules a redraw. All changes before the next animation frame share one redraw. */
 function changed() {
-  drawn ||= requestAnimationFrame(draw);
+  pendingFrame ||= requestAnimationFrame(draw);
 }
 
 function draw() {
-  drawn = 0;
+  pendingFrame = 0;
   const { name, page, detail } = current;
-  const wrong = (state.overview?.findings ?? []).filter((finding) => finding.severity !== "NOTE").length;
-  document.title = `${wrong > 0 ? `(${wrong}) ` : ""}${page ? page.title(detail) : "Nothing here"} – Daybook`; // seen on the tab
+  const problems = (state.overview?.findings ?? []).filter((finding) => finding.severity !== "NOTE").length;
+  // The browser tab shows the number of problems.
+  document.title = `${problems > 0 ? `(${problems}) ` : ""}${page ? page.title(detail) : "Page not found"} – Daybook`;
   show(top, h("a.brand", { href: "#/" }, "Daybook"), navigation(name), connection());
-  show(main, page ? page.view(state, detail, changed) : [h("h1", null, "Nothing here"), h("p", null, "This page does not exist. ", h("a", { href: "#/" }, "Go to the overview"))]);
+  show(main, page ? page.view(state, detail, changed) : [h("h1", null, "Page not found"), h("p", null, "This page does not exist. ", h("a", { href: "#/" }, "Go to the overview"))]);
 }
 
 function navigation(name) {
   const links = LINKS.filter(([each]) => each !== "streams" || state.overview?.streams || name === "streams");
-  return h("nav", { "aria-label": "Pages" }, links.map(([each, words]) => h("a", { href: `#/${each}`, "aria-current": each === name && "page" }, words)));
+  return h("nav", { "aria-label": "Pages" }, links.map(([each, label]) => h("a", { href: `#/${each}`, "aria-current": each === name && "page" }, label)));
 }
 
 function connection() {
-  const words = !state.connected ? "No connection to this server; trying again" : state.overview ? "Live" : "Connecting…";
-  return h(`p.connection${!state.connected ? ".away" : state.overview ? "" : ".waiting"}`, { role: "status" }, words);
+  const label = !state.connected ? "Connection lost. Reconnecting…" : state.overview ? "Live" : "Connecting…";
+  return h(`p.connection${!state.connected ? ".away" : state.overview ? "" : ".waiting"}`, { role: "status" }, label);
 }
 
-function go() {
+function navigate() {
   current.page?.close?.();
   current = target();
   draw();
@@ -63,9 +65,10 @@ function go() {
 }
 
 addEventListener("hashchange", () => {
-  go();
-  main.focus({ preventScroll: true }); // the next Tab goes to the new page
+  navigate();
+  // Move the keyboard focus, so that the next Tab key press goes to the new page.
+  main.focus({ preventScroll: true });
   scrollTo(0, 0);
 });
-go();
+navigate();
 follow(changed);

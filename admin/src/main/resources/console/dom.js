@@ -1,19 +1,12 @@
-// Makes and updates elements. Data becomes text nodes and attributes, never markup.
+// Creates and updates DOM elements. Data is only ever inserted as text nodes and attributes, never parsed as HTML.
 
 const HANDLERS = ["onclick", "oninput", "onsubmit", "onchange", "onkeydown"];
-const ATTRIBUTES_OF_THE_USER = new Set(["open", "style"]); // what was unfolded stays so; styles are copied below
+// Updates skip these attributes: an expanded details element stays open, and styles are copied separately.
+const SKIPPED_ATTRIBUTES = new Set(["open", "style"]);
 
-/** An element: h("td.number", {title: "…"}, "text", other elements). Null, undefined and false are left out. */
+/** Creates an element, as in h("td.number", {title: "…"}, "text", child). Null, undefined and false are skipped. */
 export function h(name, properties, ...children) {
-  return fill(document.createElement(name.split(".")[0]), name, properties, children);
-}
-
-/** The same for drawings. */
-export function svg(name, properties, ...children) {
-  return fill(document.createElementNS("http://www.w3.org/2000/svg", name.split(".")[0]), name, properties, children);
-}
-
-function fill(element, name, properties, children) {
+  const element = document.createElement(name.split(".")[0]);
   const classes = name.split(".").slice(1).join(" ");
   if (classes) element.setAttribute("class", classes);
   for (const [key, value] of Object.entries(properties ?? {})) {
@@ -26,56 +19,59 @@ function fill(element, name, properties, children) {
   return element;
 }
 
-/** Makes the content of parent equal to children, and keeps the elements that are there: focus, selection and what was typed stay. */
+/** Updates the content of parent to match children. Reuses existing elements, to keep focus, selection and typed text. */
 export function show(parent, ...children) {
   update(parent, h("div", null, ...children));
 }
 
-function update(parent, wanted) {
-  let have = parent.firstChild;
-  for (const want of [...wanted.childNodes]) {
-    const match = have && sibling(have, want);
+function update(parent, template) {
+  let existing = parent.firstChild;
+  for (const desired of [...template.childNodes]) {
+    const match = existing && sibling(existing, desired);
     if (!match) {
-      parent.insertBefore(want, have);
+      parent.insertBefore(desired, existing);
       continue;
     }
-    while (have !== match) {
-      const passed = have;
-      have = have.nextSibling;
-      passed.remove();
+    while (existing !== match) {
+      const skipped = existing;
+      existing = existing.nextSibling;
+      skipped.remove();
     }
-    morph(have, want);
-    have = have.nextSibling;
+    morph(existing, desired);
+    existing = existing.nextSibling;
   }
-  while (have) {
-    const rest = have;
-    have = have.nextSibling;
+  while (existing) {
+    const rest = existing;
+    existing = existing.nextSibling;
     rest.remove();
   }
 }
 
-/** The next node from have on that can become want: with the same data-key if it has one, else the very next. */
-function sibling(have, want) {
-  const key = want.dataset?.key;
-  if (key === undefined) return have.nodeName === want.nodeName && have.dataset?.key === undefined ? have : null;
-  for (let node = have; node; node = node.nextSibling) {
-    if (node.nodeName === want.nodeName && node.dataset?.key === key) return node;
+/**
+ * Finds an existing node that can be reused for the desired one. If the desired node has a data-key, this is the next
+ * sibling with that key. Otherwise only the given node is considered.
+ */
+function sibling(existing, desired) {
+  const key = desired.dataset?.key;
+  if (key === undefined) return existing.nodeName === desired.nodeName && existing.dataset?.key === undefined ? existing : null;
+  for (let node = existing; node; node = node.nextSibling) {
+    if (node.nodeName === desired.nodeName && node.dataset?.key === key) return node;
   }
   return null;
 }
 
-function morph(have, want) {
-  if (have.nodeType === Node.TEXT_NODE) {
-    if (have.data !== want.data) have.data = want.data;
+function morph(existing, desired) {
+  if (existing.nodeType === Node.TEXT_NODE) {
+    if (existing.data !== desired.data) existing.data = desired.data;
     return;
   }
-  for (const { name, value } of [...want.attributes]) {
-    if (!ATTRIBUTES_OF_THE_USER.has(name) && have.getAttribute(name) !== value) have.setAttribute(name, value);
+  for (const { name, value } of [...desired.attributes]) {
+    if (!SKIPPED_ATTRIBUTES.has(name) && existing.getAttribute(name) !== value) existing.setAttribute(name, value);
   }
-  for (const { name } of [...have.attributes]) {
-    if (!ATTRIBUTES_OF_THE_USER.has(name) && !want.hasAttribute(name)) have.removeAttribute(name);
+  for (const { name } of [...existing.attributes]) {
+    if (!SKIPPED_ATTRIBUTES.has(name) && !desired.hasAttribute(name)) existing.removeAttribute(name);
   }
-  if (have.style.cssText !== want.style.cssText) have.style.cssText = want.style.cssText;
-  for (const handler of HANDLERS) have[handler] = want[handler];
-  update(have, want);
+  if (existing.style.cssText !== desired.style.cssText) existing.style.cssText = desired.style.cssText;
+  for (const handler of HANDLERS) existing[handler] = desired[handler];
+  update(existing, desired);
 }

@@ -1,9 +1,9 @@
-// Figures and times for people. All in the language of the pages, English.
+// Formats numbers and times for display, always in English, like the rest of the console.
 
 import { h } from "./dom.js";
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
-const one = new Intl.NumberFormat("en", { minimumFractionDigits: 1, maximumFractionDigits: 1 });
+const oneDecimal = new Intl.NumberFormat("en", { minimumFractionDigits: 1, maximumFractionDigits: 1 });
 const absolute = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "long", hour12: false });
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 const SPANS = [[86400, "d"], [3600, "h"], [60, "min"], [1, "s"]];
@@ -20,29 +20,29 @@ export function bytes(number) {
     value /= 1024;
     unit++;
   }
-  return `${value < 10 && unit > 0 ? one.format(value) : whole.format(value)} ${UNITS[unit]}`;
+  return `${value < 10 && unit > 0 ? oneDecimal.format(value) : whole.format(value)} ${UNITS[unit]}`;
 }
 
-/** Milliseconds, with the digits that matter. */
-export const millis = (time) => (time === undefined ? "–" : `${(time < 10 ? one : whole).format(time)} ms`);
+/** Formats milliseconds, with one decimal place below 10 ms. */
+export const millis = (time) => (time === undefined ? "–" : `${(time < 10 ? oneDecimal : whole).format(time)} ms`);
 
 export const percent = (part, all) => (all > 0 ? `${Math.floor((100 * part) / all)} %` : "–");
 
-/** Seconds in the largest unit that fits, such as "3 min". */
+/** Formats a number of seconds in the largest unit that fits, such as "3 min". */
 export function span(seconds) {
   const rounded = Math.max(0, Math.round(seconds));
   const [size, unit] = SPANS.find(([each]) => rounded >= each) ?? [1, "s"];
   return `${Math.floor(rounded / size)} ${unit}`;
 }
 
-/** How long ago, or how long until; the exact time is in the tooltip. */
+/** Renders a relative time, such as "3 min ago" or "in 2 h". The tooltip shows the exact time. */
 export const time = (when) =>
-  moment(when, (seconds) => (Math.abs(seconds) < 1 ? "now" : seconds > 0 ? `${span(seconds)} ago` : `in ${span(-seconds)}`));
+  timeElement(when, (seconds) => (Math.abs(seconds) < 1 ? "now" : seconds > 0 ? `${span(seconds)} ago` : `in ${span(-seconds)}`));
 
-/** For how long something lasts already; when it began is in the tooltip. */
-export const lasting = (since, orLonger) => moment(since, (seconds) => `for ${orLonger ? "more than " : ""}${span(seconds)}`);
+/** Renders the time elapsed since an event, such as "for 3 min". The tooltip shows the start time. */
+export const duration = (since, orLonger) => timeElement(since, (seconds) => `for ${orLonger ? "more than " : ""}${span(seconds)}`);
 
-function moment(when, words) {
+function timeElement(when, describe) {
   const at = new Date(when);
-  return h("time", { datetime: at.toISOString(), title: absolute.format(at) }, words((Date.now() - at.getTime()) / 1000));
+  return h("time", { datetime: at.toISOString(), title: absolute.format(at) }, describe((Date.now() - at.getTime()) / 1000));
 }

@@ -1,37 +1,37 @@
-// Ledgers, the newest first, and one with the bookies that hold its entries.
+// The list of ledgers, newest first, and the detail page of one ledger with the bookies that store its entries.
 
 import { request } from "./api.js";
 import { h } from "./dom.js";
 import { bytes, count, time } from "./format.js";
-import { bookieLink, facts, failed, ledgerLink, nothing, stateWord, table } from "./parts.js";
+import { bookieLink, properties, errorMessage, ledgerLink, emptyState, stateBadge, table } from "./parts.js";
 
-const page = { earlier: [], before: undefined, answer: undefined, failure: undefined };
-const one = { id: undefined, answer: undefined, failure: undefined };
+const page = { previousPages: [], before: undefined, response: undefined, failure: undefined };
+const selected = { id: undefined, response: undefined, failure: undefined };
 
 export const title = (id) => (id === undefined ? "Ledgers" : `Ledger ${id}`);
 
-/** Asks the server anew each time the page is opened. */
+/** Loads the data from the server each time the page is opened. */
 export async function open(changed, id) {
-  const shown = id === undefined ? page : one;
-  if (id !== undefined && one.id !== id) Object.assign(one, { id, answer: undefined });
+  const shown = id === undefined ? page : selected;
+  if (id !== undefined && selected.id !== id) Object.assign(selected, { id, response: undefined });
   try {
     const path = id === undefined ? `/api/v2/ledgers${page.before ? `?before=${page.before}` : ""}` : `/api/v2/ledgers/${encodeURIComponent(id)}`;
-    Object.assign(shown, { answer: await request(path), failure: undefined });
+    Object.assign(shown, { response: await request(path), failure: undefined });
   } catch (failure) {
-    Object.assign(shown, { answer: undefined, failure });
+    Object.assign(shown, { response: undefined, failure });
   }
   changed();
 }
 
 export function view(state, id, changed) {
-  return id === undefined ? list(changed) : single(id, state);
+  return id === undefined ? list(changed) : details(id, state);
 }
 
 function list(changed) {
   return [
     h("h1", null, "Ledgers"),
-    h("form.line", { onsubmit: find }, h("label", { for: "ledger" }, "Ledger"), h("input", { id: "ledger", name: "ledger", inputmode: "numeric", pattern: "[0-9]+", required: true, autocomplete: "off", size: 12 }), h("button", null, "Open")),
-    page.failure ? failed(page.failure) : !page.answer ? nothing("Reading the list of ledgers…") : rows(changed),
+    h("form.line", { onsubmit: find }, h("label", { for: "ledger" }, "Ledger id"), h("input", { id: "ledger", name: "ledger", inputmode: "numeric", pattern: "[0-9]+", required: true, autocomplete: "off", size: 12 }), h("button", null, "Open")),
+    page.failure ? errorMessage(page.failure) : !page.response ? emptyState("Loading…") : rows(changed),
   ];
 }
 
@@ -41,55 +41,55 @@ function find(event) {
 }
 
 function rows(changed) {
-  const { ledgers, total, next } = page.answer;
-  if (total === 0) return nothing("There are no ledgers yet. The first append to a stream makes one.");
-  const turn = (before, earlier) => () => {
-    Object.assign(page, { before, earlier });
+  const { ledgers, total, next } = page.response;
+  if (total === 0) return emptyState("There are no ledgers yet. The first append to a stream creates one.");
+  const goToPage = (before, previousPages) => () => {
+    Object.assign(page, { before, previousPages });
     open(changed);
   };
   return [
-    h("p.quiet", null, `${count(total)} in all, the newest first.`),
+    h("p.quiet", null, `${count(total)} in total, newest first.`),
     table(
       "Ledgers",
-      [{ title: "Ledger", number: true }, { title: "State" }, { title: "Entries", number: true }, { title: "Size", number: true }, { title: "Created" }, { title: "Copies" }, { title: "Newest entries on" }],
+      [{ title: "Ledger", number: true }, { title: "State" }, { title: "Entries", number: true }, { title: "Size", number: true }, { title: "Created" }, { title: "Replication" }, { title: "Last ensemble" }],
       ledgers.map((ledger) => ({
         key: String(ledger.ledger),
         cells: ledger.state === "UNREADABLE"
-          ? [ledgerLink(ledger.ledger), stateWord(ledger.state), "–", "–", "–", "–", "–"]
-          : [ledgerLink(ledger.ledger), stateWord(ledger.state), ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "–", ledger.state === "CLOSED" ? bytes(ledger.length) : "–", time(ledger.created), ledger.replication, ledger.bookies.flatMap((id, i) => [i > 0 && ", ", bookieLink(id)])],
+          ? [ledgerLink(ledger.ledger), stateBadge(ledger.state), "–", "–", "–", "–", "–"]
+          : [ledgerLink(ledger.ledger), stateBadge(ledger.state), ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "–", ledger.state === "CLOSED" ? bytes(ledger.length) : "–", time(ledger.created), ledger.replication, ledger.bookies.flatMap((id, i) => [i > 0 && ", ", bookieLink(id)])],
       })),
     ),
-    (next !== undefined || page.earlier.length > 0) && h(
+    (next !== undefined || page.previousPages.length > 0) && h(
       "p.pages",
       null,
-      h("button", { disabled: page.earlier.length === 0, onclick: turn(page.earlier.at(-1), page.earlier.slice(0, -1)) }, "Newer"),
-      h("button", { disabled: next === undefined, onclick: turn(next, [...page.earlier, page.before]) }, "Older"),
+      h("button", { disabled: page.previousPages.length === 0, onclick: goToPage(page.previousPages.at(-1), page.previousPages.slice(0, -1)) }, "Newer"),
+      h("button", { disabled: next === undefined, onclick: goToPage(next, [...page.previousPages, page.before]) }, "Older"),
     ),
   ];
 }
 
-function single(id, state) {
-  const ledger = one.id === id ? one.answer : undefined;
+function details(id, state) {
+  const ledger = selected.id === id ? selected.response : undefined;
   return [
     h("p", null, h("a", { href: "#/ledgers" }, "All ledgers")),
     h("h1", null, `Ledger ${id}`),
-    one.failure ? failed(one.failure) : !ledger ? nothing("Reading its record…") : [
-      facts(
-        ["State", stateWord(ledger.state)],
-        ledger.close && ["Closed by", ledger.close === "clean" ? "its writer" : "a recovery"],
-        ["Entries", ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "known once it is closed"],
+    selected.failure ? errorMessage(selected.failure) : !ledger ? emptyState("Loading…") : [
+      properties(
+        ["State", stateBadge(ledger.state)],
+        ledger.close && ["Closed by", ledger.close === "clean" ? "its writer" : "ledger recovery"],
+        ["Entries", ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "unknown until the ledger is closed"],
         ledger.state === "CLOSED" && ["Size", bytes(ledger.length)],
         ["Created", time(ledger.created)],
-        ["Bookies / copies / acks", ledger.replication],
+        ["Ensemble / write quorum / ack quorum", ledger.replication],
         ["Checksum", ledger.digest],
       ),
-      h("h2", null, "Where its entries are"),
+      h("h2", null, "Entry placement"),
       grid(ledger, state.bookies?.bookies ?? []),
     ],
   ];
 }
 
-/** Bookies down, ranges of entries across. A range ends where a writer had to replace a bookie. */
+/** Renders a table with one row per bookie and one column per fragment. A fragment ends at an ensemble change. */
 function grid(ledger, bookies) {
   const copies = Number(ledger.replication.split("/")[1]);
   const states = new Map(bookies.map((bookie) => [bookie.id, bookie.state]));
@@ -97,25 +97,25 @@ function grid(ledger, bookies) {
   const ids = [...new Set(ledger.fragments.flatMap((fragment) => fragment.bookies))].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
   const ranges = ledger.fragments.map((fragment, i) => {
     const last = (ledger.fragments[i + 1]?.firstEntry ?? (ledger.state === "CLOSED" ? ledger.lastEntry + 1 : Infinity)) - 1;
-    return { fragment, first: fragment.firstEntry, last, words: last === Infinity ? `from ${count(fragment.firstEntry)}` : last < fragment.firstEntry ? "none" : `${count(fragment.firstEntry)} to ${count(last)}` };
+    return { fragment, first: fragment.firstEntry, last, label: last === Infinity ? `from ${count(fragment.firstEntry)}` : last < fragment.firstEntry ? "none" : `${count(fragment.firstEntry)} to ${count(last)}` };
   });
   const cell = (id, { fragment, first, last }) => {
-    if (!fragment.bookies.includes(id)) return h("td.none", null, h("span.unseen", null, "nothing"));
+    if (!fragment.bookies.includes(id)) return h("td.none", null, h("span.screen-reader-only", null, "no entries"));
     const hints = ledger.repairHints.filter((hint) => hint.bookie === id && hint.firstEntry <= last && hint.lastEntry >= first);
-    if (hints.length > 0) return h("td.lacks", null, hints.map((hint) => `may lack ${count(hint.firstEntry)} to ${count(hint.lastEntry)}`).join(", "));
-    if (missing.has(id)) return h("td.lacks", null, "copy missing");
+    if (hints.length > 0) return h("td.lacks", null, hints.map((hint) => `may be missing ${count(hint.firstEntry)} to ${count(hint.lastEntry)}`).join(", "));
+    if (missing.has(id)) return h("td.lacks", null, "copies missing");
     if (states.get(id) === "DOWN") return h("td.lacks", null, "bookie is down");
     return h("td.has", null, copies === fragment.bookies.length ? "all" : `${copies} of ${fragment.bookies.length}`);
   };
   return [
-    copies < ledger.fragments[0].bookies.length && h("p.quiet", null, `Entries take turns: each is on ${copies} of ${ledger.fragments[0].bookies.length} bookies.`),
+    copies < ledger.fragments[0].bookies.length && h("p.quiet", null, `Entries are striped: each is stored on ${copies} of ${ledger.fragments[0].bookies.length} bookies.`),
     h(
       "div.scroll",
-      { tabindex: 0, role: "region", "aria-label": "Bookies and the entries they hold" },
+      { tabindex: 0, role: "region", "aria-label": "Bookies and the entries that they store" },
       h(
         "table.grid",
         null,
-        h("thead", null, h("tr", null, h("th", { scope: "col" }, "Bookie"), ranges.map((range) => h("th", { scope: "col" }, `Entries ${range.words}`)))),
+        h("thead", null, h("tr", null, h("th", { scope: "col" }, "Bookie"), ranges.map((range) => h("th", { scope: "col" }, `Entries ${range.label}`)))),
         h("tbody", null, ids.map((id) => h("tr", { "data-key": id }, h("th", { scope: "row" }, bookieLink(id)), ranges.map((range) => cell(id, range))))),
       ),
     ),

@@ -1,44 +1,47 @@
-// What the server tells each second: one part of the cluster's state per event.
+// Receives the cluster's state as server-sent events. Each event carries one part of the state.
 
 const PARTS = ["overview", "bookies", "repair", "operations"];
-const AGAIN_MILLIS = 3000;
-const SILENCE_MAX_MILLIS = 10000; // it says something each second
+const RECONNECT_DELAY_MILLIS = 3000;
+// The server sends an overview event every second.
+const IDLE_TIMEOUT_MILLIS = 10000;
 
-/** The newest parts by name; each is undefined until it was told. connected is false while the server is away. */
+/** The latest parts by name, each undefined until it arrives. The flag "connected" is false during an outage. */
 export const state = { connected: true };
 
-/** Follows the server for as long as the page is open, and calls changed after each event. */
+/** Subscribes to the events for as long as the page is open, and calls changed() after each event. */
 export function follow(changed) {
   const source = new EventSource("/api/v2/events");
-  let silence;
-  const again = () => {
+  let idleTimer;
+  const reconnect = () => {
     source.close();
     follow(changed);
   };
-  const away = () => {
+  const markDisconnected = () => {
     state.connected = false;
     changed();
   };
-  const heard = () => {
-    clearTimeout(silence);
-    silence = setTimeout(() => { // a machine without power or network ends no connection
-      away();
-      again();
-    }, SILENCE_MAX_MILLIS);
+  const resetIdleTimer = () => {
+    clearTimeout(idleTimer);
+    // A server that loses power or its network does not close the connection, so only a timeout detects that.
+    idleTimer = setTimeout(() => {
+      markDisconnected();
+      reconnect();
+    }, IDLE_TIMEOUT_MILLIS);
   };
-  heard();
+  resetIdleTimer();
   for (const part of PARTS) {
     source.addEventListener(part, (event) => {
-      heard();
+      resetIdleTimer();
       state[part] = JSON.parse(event.data);
       state.connected = true;
       changed();
     });
   }
   source.addEventListener("error", () => {
-    away();
-    if (source.readyState !== EventSource.CLOSED) return; // it begins again by itself
-    clearTimeout(silence);
-    setTimeout(again, AGAIN_MILLIS);
+    markDisconnected();
+    // The browser reconnects automatically unless the source is closed.
+    if (source.readyState !== EventSource.CLOSED) return;
+    clearTimeout(idleTimer);
+    setTimeout(reconnect, RECONNECT_DELAY_MILLIS);
   });
 }

@@ -1,8 +1,8 @@
-// What bookies were told to do and still do, and how to undo it.
+// The list of operator commands that are in effect on bookies, with the command that undoes each.
 
 import { h } from "./dom.js";
 import { time } from "./format.js";
-import { bookieLink, nothing, progress, table } from "./parts.js";
+import { bookieLink, emptyState, progress, table } from "./parts.js";
 
 export const title = () => "Operations";
 
@@ -10,12 +10,12 @@ export function view({ operations }) {
   return [
     h("h1", null, "Operations"),
     !operations
-      ? nothing("Waiting for the first answer of this server…")
+      ? emptyState("Loading…")
       : operations.operations.length === 0
-        ? nothing("Nothing is under way: no bookie is being emptied, kept read-only or under maintenance.")
+        ? emptyState("No operations are running. Drains, read-only flags and maintenance windows appear here.")
         : table(
             "Operations",
-            [{ title: "Bookie" }, { title: "Operation" }, { title: "Progress" }, { title: "Undo" }],
+            [{ title: "Bookie" }, { title: "Operation" }, { title: "Progress" }, { title: "Command to undo" }],
             operations.operations.map((each) => ({
               key: each.bookie + each.operation,
               cells: [bookieLink(each.bookie), each.operation, each.progress ? progress(each.progress, "ledger") : each.until ? ["ends ", time(each.until)] : "–", h("code", null, each.undoneBy)],

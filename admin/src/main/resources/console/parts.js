@@ -1,9 +1,12 @@
-// Pieces that several pages share.
+// Components and helpers that several pages share.
 
 import { h } from "./dom.js";
-import { lasting, plural, span } from "./format.js";
+import { duration, plural, span } from "./format.js";
 
-/** A table that becomes a list of cards where it has no room. columns: [{ title, number }], rows: [{ key, cells, remark }]. */
+/**
+ * Renders a table, which becomes a list of cards on narrow screens. Columns are { title, number }, where number aligns
+ * the column to the right. Rows are { key, cells, marked }, where marked highlights the row.
+ */
 export function table(label, columns, rows) {
   return h(
     "table",
@@ -23,15 +26,19 @@ export function table(label, columns, rows) {
   );
 }
 
-/** What stands where there is nothing to show: one sentence. */
-export const nothing = (sentence) => h("p.nothing", null, sentence);
+/** Renders a sentence in place of missing content. */
+export const emptyState = (sentence) => h("p.nothing", null, sentence);
 
-/** A failure that the user can do something about. */
-export const failed = (failure) => h("p.failed", { role: "alert" }, failure.message);
+/** Renders the message of a failed request. */
+export const errorMessage = (failure) => h("p.failed", { role: "alert" }, failure.message);
 
-/** Names and values. */
-export const facts = (...pairs) =>
+/** Renders [name, value] pairs as a definition list. Falsy arguments are skipped. */
+export const properties = (...pairs) =>
   h("dl.facts", null, pairs.filter(Boolean).map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value))));
+
+/** Returns the directory with the smallest share of free space, or undefined if no directory reports its size. */
+export const fullestDisk = (directories) =>
+  directories.filter((disk) => disk.totalBytes > 0).sort((a, b) => a.freeBytes / a.totalBytes - b.freeBytes / b.totalBytes)[0];
 
 export const bookieLink = (id) => h("a", { href: `#/bookies/${encodeURIComponent(id)}` }, id);
 
@@ -49,28 +56,28 @@ const STATES = {
   LOST: ["critical", "lost"],
 };
 
-/** A state as a word, with a colour for those who see it. */
-export function stateWord(name) {
+/** Renders a state as coloured text. The text alone is enough to tell the states apart. */
+export function stateBadge(name) {
   const [kind, word] = STATES[name] ?? ["plain", name.toLowerCase()];
   return h(`span.word.${kind}`, null, word);
 }
 
-/** How far work has come whose end is known: { left, most, mostAt }. */
-export function progress({ left, most, mostAt }, things) {
+/** Renders a progress bar from the remaining count (left), its peak (most) and the time of the peak (mostAt). */
+export function progress({ left, most, mostAt }, unit) {
   const done = most - left;
   const seconds = (Date.now() - mostAt) / 1000;
-  const rest = done > 0 && left > 0 ? `, about ${span((left * seconds) / done)} to go` : "";
+  const estimate = done > 0 && left > 0 ? `, about ${span((left * seconds) / done)} remaining` : "";
   return h(
     "div.progress",
     null,
-    h("progress", { max: Math.max(1, most), value: most === 0 ? 1 : done, "aria-label": `${done} of ${most} ${things}s done` }),
-    h("span", null, left === 0 ? `no ${things} left` : `${plural(left, things)} left${rest}`),
+    h("progress", { max: Math.max(1, most), value: most === 0 ? 1 : done, "aria-label": `${done} of ${most} ${unit}s done` }),
+    h("span", null, left === 0 ? `no ${unit} left` : `${plural(left, unit)} left${estimate}`),
   );
 }
 
 const SEVERITIES = { CRITICAL: ["critical", "Critical"], WARNING: ["warning", "Warning"], NOTE: ["note", "Note"] };
 
-/** What the server found wrong, the worst first: which bookie, which disk, since when, and what to do. */
+/** Renders health findings in the given order, each with its severity, description, advice and duration. */
 export const findings = (all) =>
   h(
     "ol.findings",
@@ -81,14 +88,14 @@ export const findings = (all) =>
         "li",
         { "data-key": `${each.kind} ${each.bookie} ${each.directory}` },
         h(`span.word.${kind}`, null, word),
-        h("div", null, h("p.sentence", null, linked(each)), each.advice && h("p.quiet", null, each.advice), each.command && h("p", null, h("code", null, each.command))),
-        h("p.quiet.since", null, lasting(each.since, each.orEarlier)),
+        h("div", null, h("p.sentence", null, withBookieLink(each)), each.advice && h("p.quiet", null, each.advice), each.command && h("p", null, h("code", null, each.command))),
+        h("p.quiet.since", null, duration(each.since, each.orEarlier)),
       );
     }),
   );
 
-/** The sentence, with a link where it names the bookie. */
-function linked({ sentence, bookie }) {
+/** Returns the sentence of a finding, with the bookie's name turned into a link. */
+function withBookieLink({ sentence, bookie }) {
   const at = bookie ? sentence.toLowerCase().indexOf(`bookie ${bookie.toLowerCase()}`) : -1;
   if (at < 0) return sentence;
   const end = at + "bookie ".length + bookie.length;

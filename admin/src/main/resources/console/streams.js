@@ -1,18 +1,20 @@
-// Streams of a proxy: their names, and one with its segments, its newest records as they come, and a box to append to it.
+// The stream pages of a proxy's console: the list of streams, and the detail page of one stream with a live tail, an
+// append form and its segments.
 
 import { events, request } from "./api.js";
 import { h } from "./dom.js";
 import { bytes, count, time } from "./format.js";
-import { facts, failed, ledgerLink, nothing, stateWord, table } from "./parts.js";
+import { properties, errorMessage, ledgerLink, emptyState, stateBadge, table } from "./parts.js";
 
 const ROOT = "/v1/streams";
-const NAMES = 100; // on a page
-const RECORDS = 200; // of the tail that are kept
-const BEFORE = 20; // records that the tail begins with
-const AGAIN_MILLIS = 2000;
+const PAGE_SIZE = 100;
+// The live tail starts with the last TAIL_RECORDS_INITIAL records and keeps at most TAIL_RECORDS_MAX.
+const TAIL_RECORDS_MAX = 200;
+const TAIL_RECORDS_INITIAL = 20;
+const RECONNECT_DELAY_MILLIS = 2000;
 
-const page = { prefix: "", earlier: [], after: "", answer: undefined, failure: undefined };
-const one = { name: undefined };
+const page = { prefix: "", previousPages: [], after: "", response: undefined, failure: undefined };
+const selected = { name: undefined };
 
 export const title = (name) => (name === undefined ? "Streams" : `Stream ${name}`);
 
@@ -20,114 +22,117 @@ const path = (name) => `${ROOT}/${encodeURIComponent(name)}`;
 
 export async function open(changed, name) {
   if (name === undefined) return readNames(changed);
-  Object.assign(one, { name, info: undefined, failure: undefined, records: [], ended: undefined, trouble: undefined, paused: false, said: undefined, left: new AbortController() });
+  Object.assign(selected, { name, info: undefined, failure: undefined, records: [], ended: undefined, tailError: undefined, paused: false, appendStatus: undefined, abortController: new AbortController() });
   await describe(changed);
-  if (one.name === name && one.info) follow(name, changed);
+  if (selected.name === name && selected.info) follow(name, changed);
 }
 
 export function close() {
-  one.left?.abort();
-  one.name = undefined;
+  selected.abortController?.abort();
+  selected.name = undefined;
 }
 
-// ---- names
+// ---- the list of streams
 
 async function readNames(changed) {
   try {
-    const query = new URLSearchParams({ prefix: page.prefix, after: page.after, limit: NAMES });
-    Object.assign(page, { answer: await request(`${ROOT}?${query}`), failure: undefined });
+    const query = new URLSearchParams({ prefix: page.prefix, after: page.after, limit: PAGE_SIZE });
+    Object.assign(page, { response: await request(`${ROOT}?${query}`), failure: undefined });
   } catch (failure) {
-    Object.assign(page, { answer: undefined, failure });
+    Object.assign(page, { response: undefined, failure });
   }
   changed();
 }
 
 export function view(state, name, changed) {
-  return name === undefined ? list(changed) : single(name, changed);
+  return name === undefined ? list(changed) : details(name, changed);
 }
 
 function list(changed) {
-  const turn = (after, earlier) => () => {
-    Object.assign(page, { after, earlier });
+  const goToPage = (after, previousPages) => () => {
+    Object.assign(page, { after, previousPages });
     readNames(changed);
   };
   const find = (event) => {
     event.preventDefault();
-    Object.assign(page, { prefix: new FormData(event.target).get("prefix"), after: "", earlier: [] });
+    Object.assign(page, { prefix: new FormData(event.target).get("prefix"), after: "", previousPages: [] });
     readNames(changed);
   };
-  const names = page.answer?.streams ?? [];
+  const names = page.response?.streams ?? [];
   return [
     h("h1", null, "Streams"),
-    h("form.line", { onsubmit: find }, h("label", { for: "prefix" }, "Names that begin with"), h("input", { id: "prefix", name: "prefix", autocomplete: "off", spellcheck: "false" }), h("button", null, "Show")),
-    page.failure ? failed(page.failure) : !page.answer ? nothing("Reading the names of the streams…") : names.length === 0 ? nothing(page.prefix ? `No stream has a name that begins with “${page.prefix}”.` : "There are no streams yet. Make one with: daybook stream create NAME") : [
+    h("form.line", { onsubmit: find }, h("label", { for: "prefix" }, "Name prefix"), h("input", { id: "prefix", name: "prefix", autocomplete: "off", spellcheck: "false" }), h("button", null, "Filter")),
+    page.failure ? errorMessage(page.failure) : !page.response ? emptyState("Loading…") : names.length === 0 ? emptyState(page.prefix ? `No stream name starts with “${page.prefix}”.` : "There are no streams yet. Create a stream with: daybook stream create NAME") : [
       h("ul.names", { "aria-label": "Streams" }, names.map((each) => h("li", { "data-key": each.name }, h("a", { href: `#/streams/${encodeURIComponent(each.name)}` }, each.name)))),
-      (page.answer.next || page.earlier.length > 0) && h("p.pages", null, h("button", { disabled: page.earlier.length === 0, onclick: turn(page.earlier.at(-1), page.earlier.slice(0, -1)) }, "Previous"), h("button", { disabled: !page.answer.next, onclick: turn(page.answer.next, [...page.earlier, page.after]) }, "Next")),
+      (page.response.next || page.previousPages.length > 0) && h("p.pages", null, h("button", { disabled: page.previousPages.length === 0, onclick: goToPage(page.previousPages.at(-1), page.previousPages.slice(0, -1)) }, "Previous"), h("button", { disabled: !page.response.next, onclick: goToPage(page.response.next, [...page.previousPages, page.after]) }, "Next")),
     ],
   ];
 }
 
-// ---- one stream
+// ---- the detail page
 
 async function describe(changed) {
-  const { name } = one;
+  const { name } = selected;
   try {
     const info = await request(path(name));
-    if (one.name === name) Object.assign(one, { info, failure: undefined });
+    if (selected.name === name) Object.assign(selected, { info, failure: undefined });
   } catch (failure) {
-    if (one.name === name && (!one.info || failure.status === 404)) one.failure = failure; // what was read stays while the server is away
+    // During an outage, keep showing the data that was already loaded.
+    if (selected.name === name && (!selected.info || failure.status === 404)) selected.failure = failure;
   }
   changed();
 }
 
-/** Takes the newest records as they come, until the page is left. */
+/** Tails the stream until the user leaves the page, and reconnects after failures. */
 async function follow(name, changed) {
-  const { signal } = one.left;
-  let next = Math.max(one.info.head, one.info.tail - BEFORE);
-  const told = (event, data) => {
+  const { signal } = selected.abortController;
+  let next = Math.max(selected.info.head, selected.info.tail - TAIL_RECORDS_INITIAL);
+  const onEvent = (event, data) => {
     if (event === "position") return;
-    if (event === "open") one.trouble = undefined;
-    if (event === "end") one.ended = "The stream is sealed: nothing follows.";
-    if (event === "failure") one.trouble = data.detail;
+    if (event === "open") selected.tailError = undefined;
+    if (event === "end") selected.ended = "The stream is sealed. No more records can be appended.";
+    if (event === "failure") selected.tailError = data.detail;
     if (event === "message") {
       next = data.offset + 1;
-      one.info.tail = Math.max(one.info.tail, next);
-      if (one.paused) return;
-      one.records.push(data);
-      if (one.records.length > RECORDS) one.records.splice(0, one.records.length - RECORDS);
+      selected.info.tail = Math.max(selected.info.tail, next);
+      if (selected.paused) return;
+      selected.records.push(data);
+      if (selected.records.length > TAIL_RECORDS_MAX) selected.records.splice(0, selected.records.length - TAIL_RECORDS_MAX);
     }
     changed();
   };
-  while (!signal.aborted && !one.ended && !one.failure) {
+  while (!signal.aborted && !selected.ended && !selected.failure) {
     try {
-      await events(`${path(name)}/records?from=${next}`, signal, told);
+      await events(`${path(name)}/records?from=${next}`, signal, onEvent);
     } catch (failure) {
       if (signal.aborted || failure.status === 401) return;
-      one.trouble = failure.message;
+      selected.tailError = failure.message;
     }
-    if (signal.aborted || one.ended) return;
-    await new Promise((again) => setTimeout(again, AGAIN_MILLIS));
+    if (signal.aborted || selected.ended) return;
+    await new Promise((resolve) => setTimeout(resolve, RECONNECT_DELAY_MILLIS));
     if (signal.aborted) return;
     await describe(changed);
-    next = Math.max(next, one.info?.head ?? 0); // older records may have been let go meanwhile
+    // The stream may have been truncated in the meantime.
+    next = Math.max(next, selected.info?.head ?? 0);
   }
 }
 
-function single(name, changed) {
-  const { info, failure } = one.name === name ? one : {}; // the first frame comes before it is asked for
+function details(name, changed) {
+  // The first frame is drawn before open() has selected the stream.
+  const { info, failure } = selected.name === name ? selected : {};
   return [
     h("p", null, h("a", { href: "#/streams" }, "All streams")),
     h("h1", null, `Stream ${name}`),
-    failure ? failed(failure) : !info ? nothing("Reading its record…") : [
-      facts(
-        ["State", info.sealed ? stateWord("CLOSED") : stateWord("OPEN")],
+    failure ? errorMessage(failure) : !info ? emptyState("Loading…") : [
+      properties(
+        ["State", info.sealed ? stateBadge("CLOSED") : stateBadge("OPEN")],
         ["Readable records", `${count(info.tail - info.head)}, from offset ${count(info.head)}`],
         ["Created", time(info.created)],
-        ["Owner", info.owner ?? "nobody at the moment"],
+        ["Owner", info.owner ?? "none"],
       ),
       h("h2", null, "Newest records"),
       records(changed),
-      !info.sealed && box(changed),
+      !info.sealed && appendForm(changed),
       h("h2", null, "Segments"),
       segments(info.ledgers ?? []),
     ],
@@ -136,53 +141,53 @@ function single(name, changed) {
 
 function records(changed) {
   const pause = () => {
-    one.paused = !one.paused;
+    selected.paused = !selected.paused;
     changed();
   };
   return [
-    one.records.length === 0
-      ? nothing(one.ended ?? one.trouble ?? "No record yet. What is appended appears here at once.")
+    selected.records.length === 0
+      ? emptyState(selected.ended ?? selected.tailError ?? "No records yet. New records appear here as they are appended.")
       : h(
           "div.tail",
           { tabindex: 0, role: "log", "aria-label": "Newest records", "aria-live": "off" },
-          h("ol", null, one.records.toReversed().map((record) =>
+          h("ol", null, selected.records.toReversed().map((record) =>
             h("li", { "data-key": String(record.offset) }, h("span.offset", null, count(record.offset)), h("span.when", null, time(record.timestamp)), h("span.value", null, record.key !== undefined && h("b", null, `${record.key} `), value(record))))),
         ),
-    one.records.length > 0 && h("p", null, h("button", { onclick: pause, "aria-pressed": String(one.paused) }, one.paused ? "Resume" : "Pause"), (one.ended ?? one.trouble) && h("span.quiet", null, ` ${one.ended ?? one.trouble}`)),
+    selected.records.length > 0 && h("p", null, h("button", { onclick: pause, "aria-pressed": String(selected.paused) }, selected.paused ? "Resume" : "Pause"), (selected.ended ?? selected.tailError) && h("span.quiet", null, ` ${selected.ended ?? selected.tailError}`)),
   ];
 }
 
 function value(record) {
   if (record.value === null) return h("i", null, "tombstone");
-  return record.text ?? h("i", null, `${bytes(Math.floor((record.value.length * 3) / 4))} that are no text`);
+  return record.text ?? h("i", null, `${bytes(Math.floor((record.value.length * 3) / 4))} of binary data`);
 }
 
-function box(changed) {
+function appendForm(changed) {
   const append = async (event) => {
     event.preventDefault();
     const form = event.target;
     const text = new FormData(form).get("text");
     const options = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ records: [{ text }] }) };
     try {
-      const done = await request(`${path(one.name)}/records`, options);
-      one.said = h("span", null, `Appended at offset ${count(done.firstOffset)}.`);
+      const done = await request(`${path(selected.name)}/records`, options);
+      selected.appendStatus = h("span", null, `Appended at offset ${count(done.firstOffset)}.`);
       form.reset();
     } catch (failure) {
-      one.said = h("span.failed", null, failure.message);
+      selected.appendStatus = h("span.failed", null, failure.message);
     }
     changed();
   };
-  return h("form.append", { onsubmit: append }, h("label", { for: "text" }, "Append a record"), h("textarea", { id: "text", name: "text", rows: 2, required: true, spellcheck: "false" }), h("p", null, h("button", null, "Append"), " ", h("span", { role: "status" }, one.said?.cloneNode(true))));
+  return h("form.append", { onsubmit: append }, h("label", { for: "text" }, "Append a record"), h("textarea", { id: "text", name: "text", rows: 2, required: true, spellcheck: "false" }), h("p", null, h("button", null, "Append"), " ", h("span", { role: "status" }, selected.appendStatus?.cloneNode(true))));
 }
 
 function segments(ledgers) {
-  if (ledgers.length === 0) return nothing("It has none yet: the first append makes one.");
+  if (ledgers.length === 0) return emptyState("No segments yet. The first append creates the first segment.");
   return table(
     "Segments",
-    [{ title: "Ledger", number: true }, { title: "State" }, { title: "From offset", number: true }, { title: "Up to", number: true }, { title: "Size", number: true }],
+    [{ title: "Ledger", number: true }, { title: "State" }, { title: "First offset", number: true }, { title: "Last offset", number: true }, { title: "Size", number: true }],
     ledgers.map((each) => ({
       key: String(each.ledger),
-      cells: [ledgerLink(each.ledger), stateWord(each.state), each.from === undefined ? "–" : count(each.from), each.to === undefined ? "–" : count(each.to - 1), each.to === undefined ? "–" : bytes(each.bytes)],
+      cells: [ledgerLink(each.ledger), stateBadge(each.state), each.from === undefined ? "–" : count(each.from), each.to === undefined ? "–" : count(each.to - 1), each.to === undefined ? "–" : bytes(each.bytes)],
     })),
   );
 }

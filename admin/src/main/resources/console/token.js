@@ -1,12 +1,12 @@
-// Asks for the token that a server wants.
+// The dialog that prompts for the admin token.
 
 import { h } from "./dom.js";
 
-/** The token that was typed, or null if the user would rather not. reason is what the server said. */
+/** Shows the dialog with the server's error message. Resolves to the entered token, or to null if the user cancels. */
 export function askForToken(reason) {
   return new Promise((resolve) => {
     const field = h("input", { id: "token", type: "password", required: true, autocomplete: "off", "aria-describedby": "token-why" });
-    const typed = (event) => {
+    const onSubmit = (event) => {
       event.preventDefault();
       dialog.close(field.value.trim());
     };
@@ -15,8 +15,8 @@ export function askForToken(reason) {
       { "aria-labelledby": "token-title" },
       h(
         "form",
-        { onsubmit: typed },
-        h("h2", { id: "token-title" }, "Token needed"),
+        { onsubmit: onSubmit },
+        h("h2", { id: "token-title" }, "Admin token required"),
         h("p", { id: "token-why" }, reason),
         h("label", { for: "token" }, "Token"),
         field,
