@@ -9,7 +9,10 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What each meter says: the rows of the manual's page about metrics, which is packed beside this class. */
+/**
+ * Provides the description of each metric. The descriptions are the table rows of docs/metrics.md, which the build
+ * packages as a resource next to this class.
+ */
 final class Meanings {
     private static final String PAGE = "metrics.md";
     private static final Pattern ROW = Pattern.compile("(?m)^\\| (`[^|]*) \\|[^|]*\\| (.*) \\|$");
@@ -18,7 +21,7 @@ final class Meanings {
 
     private Meanings() {}
 
-    /** In plain text; empty for one that the manual does not know. */
+    /** Returns the description of a metric as plain text, or an empty string if the manual does not list the metric. */
     static String of(String meter) {
         return BY_METER.getOrDefault(meter, "");
     }
@@ -27,7 +30,9 @@ final class Meanings {
         Map<String, String> found = new TreeMap<>();
         try (InputStream page = Meanings.class.getResourceAsStream(PAGE)) {
             if (page == null) {
-                return found; // whoever packed this library anew left it out: the meters work without
+                // The resource is missing if an application has repackaged this library. The metrics work without
+                // descriptions.
+                return found;
             }
             Matcher row = ROW.matcher(new String(page.readAllBytes(), StandardCharsets.UTF_8));
             while (row.find()) {

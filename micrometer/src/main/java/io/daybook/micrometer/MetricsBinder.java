@@ -15,13 +15,18 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Shows all meters of one {@link Metrics} in a registry, also those that are made later:
+ * Exposes the metrics of a Daybook client or server in a Micrometer registry, including metrics that are created later.
  *
- * <pre>{@code new MetricsBinder(client.metrics()).bindTo(registry);}</pre>
+ * <pre>{@code
+ * new MetricsBinder(client.metrics()).bindTo(registry);
+ * }</pre>
  *
- * <p>Counters and gauges keep their names. A timer such as {@code daybook.journal.sync.seconds} has its count and sum, and beside it a gauge {@code
- * daybook.journal.sync.recent.seconds} with a tag {@code quantile}: the median, the 99th percentile and the longest time of the last minute. The registry reads the meters when it
- * is read itself; whoever counts notices nothing. Where two {@code Metrics} have meters of one name, give each a tag of its own.
+ * <p>Counters and gauges keep their names. A timer such as {@code daybook.journal.sync.seconds} is exposed with its
+ * count and sum. It also gets a gauge such as {@code daybook.journal.sync.recent.seconds}, whose tag {@code quantile}
+ * selects the median, the 99th percentile or the maximum of the last minute.
+ *
+ * <p>Values are read only when the registry is scraped, so binding adds no cost to the code that updates them. If you
+ * bind several {@link Metrics} with the same metric names to one registry, give each binder a distinct tag.
  */
 public final class MetricsBinder implements MeterBinder {
     private static final String UNIT = ".seconds";
@@ -32,12 +37,22 @@ public final class MetricsBinder implements MeterBinder {
     private final Queue<Meter> bound = new ConcurrentLinkedQueue<>();
     private volatile boolean ended;
 
-    /** @param tags added to those of every meter, as pairs of name and value */
+    /**
+     * Creates a binder.
+     *
+     * @param metrics the metrics to expose
+     * @param tags additional tags for every metric, as alternating names and values
+     */
     public MetricsBinder(Metrics metrics, String... tags) {
         this(new LastMinute(metrics, SystemClock.INSTANCE), tags);
     }
 
-    /** As above, for meters that somebody looks at already. */
+    /**
+     * Creates a binder that shares an existing one-minute window with other users of the metrics.
+     *
+     * @param recent the metrics to expose, and their values of the last minute
+     * @param tags additional tags for every metric, as alternating names and values
+     */
     public MetricsBinder(LastMinute recent, String... tags) {
         this.recent = recent;
         this.tags = Tags.of(tags);
@@ -48,7 +63,12 @@ public final class MetricsBinder implements MeterBinder {
         recent.metrics().onSeries(series -> bind(registry, series));
     }
 
-    /** Takes the meters out of {@code registry}, for good: they would go on there as they were last. */
+    /**
+     * Removes this binder's metrics from a registry, which would otherwise keep reporting their last values. The binder
+     * cannot be bound again afterwards.
+     *
+     * @param registry the registry that was passed to {@link #bindTo}
+     */
     public void unbindFrom(MeterRegistry registry) {
         ended = true;
         bound.forEach(registry::remove);
@@ -96,7 +116,7 @@ public final class MetricsBinder implements MeterBinder {
                             series,
                             timer -> recent.durations(timer).quantileNanos(share) / 1e9)
                     .tags(all.and("quantile", quantile))
-                    .description("within the last minute: " + meaning)
+                    .description("Quantiles of the last minute. " + meaning)
                     .register(registry));
         }
     }

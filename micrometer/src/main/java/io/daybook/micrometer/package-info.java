@@ -1,6 +1,8 @@
 /**
- * Shows the meters of {@link io.daybook.base.metrics.Metrics} to a Micrometer registry, and so to whatever monitoring an application has: {@link
- * io.daybook.micrometer.MetricsBinder}. Optional; nothing else of Daybook needs it, except servers, for {@code /metrics}.
+ * Connects Daybook's {@link io.daybook.base.metrics.Metrics} to Micrometer, and through it to an application's
+ * monitoring system. The entry point is {@link io.daybook.micrometer.MetricsBinder}.
+ *
+ * <p>The module is optional for clients. Bookies and proxies use it to serve {@code /metrics}.
  */
 @NullMarked
 package io.daybook.micrometer;

@@ -41,13 +41,13 @@ final class MetricsBinderTest {
                         .functionCounter()
                         .getId()
                         .getDescription())
-                .startsWith("appends that found the queue full");
+                .startsWith("Appends rejected because the journal queue was full");
         assertThat(registry.get("daybook.flush.recent.seconds")
                         .tag("quantile", "1")
                         .gauge()
                         .getId()
                         .getDescription())
-                .startsWith("within the last minute: from a full write cache");
+                .startsWith("Quantiles of the last minute. Duration of flushes");
     }
 
     @Test
