@@ -23,7 +23,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -72,35 +71,48 @@ final class DocsTest {
 
     // ---- settings
 
+    /** One row of a table in docs/configuration.md. */
+    private record SettingRow(String description, String defaultValue, String range) {}
+
     @Test
-    void thePageOfSettingsSaysWhatTheRecordsSay() throws IOException {
-        String page = page("configuration.md");
-        ConfigTree tree = ConfigTree.builder("no file").build();
+    void theSettingsReferenceDescribesEverySettingWithItsDefaultAndRange() throws IOException {
+        Map<String, SettingRow> rows = settingRows();
+        List<ConfigSetting> settings = readSettings(Map.of()).settings();
+
+        assertThat(rows.keySet())
+                .as("the settings in docs/configuration.md")
+                .containsExactlyInAnyOrderElementsOf(
+                        settings.stream().map(ConfigSetting::path).toList());
+        for (ConfigSetting setting : settings) {
+            SettingRow row = rows.get(setting.path());
+            assertThat(row.description()).as("description of %s", setting.path()).matches("[A-Z].+\\.");
+            assertThat(row.defaultValue()).as("default of %s", setting.path()).isEqualTo(byDefault(setting));
+            if (row.range().startsWith("`")) {
+                assertAllowedValues(setting, row.range().replace("`", "").split(", "));
+            } else {
+                assertThat(row.range()).as("range of %s", setting.path()).isEqualTo(bounds(setting));
+            }
+        }
+    }
+
+    /** Checks that the listed values include the default, that the parser accepts each, and that it rejects others. */
+    private static void assertAllowedValues(ConfigSetting setting, String[] values) {
+        String key = setting.path();
+        assertThat(values).as("values of %s", key).contains(setting.byDefault());
+        for (String value : values) {
+            assertThat(readSettings(Map.of(key, value)).problems().toString()).doesNotContain(key);
+        }
+        assertThat(readSettings(Map.of(key, "unlisted")).problems().toString()).contains(key);
+    }
+
+    private static ConfigTree readSettings(Map<String, String> values) {
+        ConfigTree tree = ConfigTree.of("no file", values);
         BookieConfig.from(tree);
         ClientConfig.from(tree.section("client"));
         WriterConfig.from(tree.section("client").section("stream"));
         ProxyClientConfig.from(tree.section("client"));
         ProxyConfig.from(tree.section("proxy"));
-        Map<String, String> costs = costs(page);
-
-        StringBuilder expected = new StringBuilder();
-        for (ConfigSetting setting : tree.settings()) {
-            expected.append("| `%s` | %s | %s | %s |\n"
-                    .formatted(
-                            setting.path(),
-                            byDefault(setting),
-                            bounds(setting),
-                            costs.getOrDefault(setting.path(), "more: … | less: …")));
-        }
-
-        String actual = page.lines()
-                .filter(line -> line.startsWith("| `"))
-                .map(line -> line + "\n")
-                .collect(Collectors.joining());
-        assertThat(actual)
-                .as("the rows of docs/configuration.md; they should be%n%s", expected)
-                .isEqualTo(expected.toString());
-        assertThat(costs.values()).allSatisfy(cost -> assertThat(cost).doesNotContain("…"));
+        return tree;
     }
 
     /** The default in words; what depends on other settings or on the machine is told as a rule, which is checked here. */
@@ -124,17 +136,17 @@ final class DocsTest {
         return setting.min() == null && setting.max() == null ? setting.kind() : setting.min() + " to " + setting.max();
     }
 
-    /** Per key, the last two columns of its row: what more costs, and what less costs. */
-    private static Map<String, String> costs(String page) {
-        Map<String, String> costs = new LinkedHashMap<>();
-        page.lines().filter(line -> line.startsWith("| `")).forEach(line -> {
-            String[] cells = line.split(" \\| ");
+    private static Map<String, SettingRow> settingRows() throws IOException {
+        Map<String, SettingRow> rows = new LinkedHashMap<>();
+        page("configuration.md").lines().filter(line -> line.startsWith("| `")).forEach(line -> {
+            String[] cells = line.substring(1).split("\\|");
             assertThat(cells).as(line).hasSize(5);
-            costs.put(
-                    cells[0].substring(3, cells[0].length() - 1),
-                    cells[3] + " | " + cells[4].substring(0, cells[4].length() - 2));
+            SettingRow row = new SettingRow(cells[1].strip(), cells[2].strip(), cells[3].strip());
+            assertThat(rows.put(cells[0].strip().replace("`", ""), row))
+                    .as("an earlier row for %s", cells[0])
+                    .isNull();
         });
-        return costs;
+        return rows;
     }
 
     // ---- meters

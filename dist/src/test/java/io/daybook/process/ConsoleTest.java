@@ -178,7 +178,7 @@ class ConsoleTest {
             browser.get("http://" + silent.address() + "/console/#/repair");
 
             soon.until(ExpectedConditions.textToBe(
-                    By.className("connection"), "No connection to this server; trying again"));
+                    By.className("connection"), "Connection lost. Reconnecting…"));
             soon.until(page -> asked.get() > 1);
             browser.get("about:blank");
         }
@@ -221,7 +221,7 @@ class ConsoleTest {
         browser.findElement(By.linkText(page)).click();
         soon.until(ExpectedConditions.attributeToBe(By.linkText(page), "aria-current", "page"));
         soon.until(ExpectedConditions.numberOfElementsToBeMoreThan(By.cssSelector("main h1"), 0));
-        soon.until(ExpectedConditions.invisibilityOfElementWithText(By.cssSelector(".nothing"), "Reading"));
+        soon.until(ExpectedConditions.invisibilityOfElementWithText(By.cssSelector(".nothing"), "Loading…"));
     }
 
     // ---- helpers
