@@ -66,12 +66,12 @@ public final class ClusterApi implements HttpService, AutoCloseable {
     private @Nullable ClusterState shown; // what the parts were made of
     private SortedMap<String, byte[]> parts = new TreeMap<>();
 
-    ClusterApi(MetaStore store, ClusterLayout cluster, boolean streams, Loop loop, Runnable end) {
+    ClusterApi(MetaStore store, ClusterLayout cluster, boolean streams, Function<HostPort, CompletableFuture<byte[]>> fetchStatus, Loop loop, Runnable end) {
         this.streams = streams;
         this.loop = loop;
         this.end = end;
         this.clusterId = cluster.instanceId();
-        this.view = new ClusterView(store, cluster, new BookieReports(ClusterApi::report, loop), loop);
+        this.view = new ClusterView(store, cluster, new BookieReports(port -> fetchStatus.apply(port).thenApply(ClusterApi::parse), loop), loop);
         this.ledgers = new LedgerPages(store, cluster, loop);
         this.left = new LedgersLeft(
                 new LedgersByBookie(new LedgerMetadataStore(store, cluster, new SecureEntropy()), loop), loop);
@@ -91,7 +91,7 @@ public final class ClusterApi implements HttpService, AutoCloseable {
      */
     public static ClusterApi open(SameClusterStore store, boolean streams) {
         ThreadLoop thread = ThreadLoop.start("db-console", SystemClock.INSTANCE);
-        return new ClusterApi(store, store.cluster(), streams, thread, thread::close);
+        return new ClusterApi(store, store.cluster(), streams, ClusterApi::report, thread, thread::close);
     }
 
     @Override
@@ -224,7 +224,7 @@ public final class ClusterApi implements HttpService, AutoCloseable {
         return HttpResponse.of(answer.exceptionally(Problem::of));
     }
 
-    private static CompletableFuture<Map<String, Object>> report(HostPort port) {
+    private static CompletableFuture<byte[]> report(HostPort port) {
         return WebClient.builder("http://" + port)
                 .responseTimeout(REPORT_MAX)
                 .maxResponseLength(REPORT_BYTES_MAX)
@@ -235,12 +235,16 @@ public final class ClusterApi implements HttpService, AutoCloseable {
                     if (!answer.status().equals(HttpStatus.OK)) {
                         throw new CompletionException(new IOException("it says " + answer.status()));
                     }
-                    try {
-                        return JsonTree.read(answer.content().array());
-                    } catch (IOException malformed) {
-                        throw new CompletionException(malformed);
-                    }
+                    return answer.content().array();
                 });
+    }
+
+    private static Map<String, Object> parse(byte[] json) {
+        try {
+            return JsonTree.read(json);
+        } catch (IOException malformed) {
+            throw new CompletionException(malformed);
+        }
     }
 
     /** Ends what is followed; requests that come later fail. */

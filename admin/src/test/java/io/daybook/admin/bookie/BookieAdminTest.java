@@ -21,6 +21,7 @@ import io.daybook.ledger.client.Cluster;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -218,6 +219,30 @@ final class BookieAdminTest {
 
         assertThat(answer.statusCode()).isEqualTo(200);
         assertThat(answer.body()).contains(filled(expected)).doesNotContain(PASSWORD, "Y2FuYXJ5"); // nor in base64
+    }
+
+    /** Pins the JSON format: field names, their order, and the type of each value. */
+    @Test
+    void respondsWithTheRecordedJson() throws Exception {
+        StringBuilder transcript = new StringBuilder();
+        for (String path : List.of("/livez", "/readyz", "/api/v2/bookie", "/api/v1/config/server_config", "/api/v1/ledger/list", "/api/v1/ledger/list?print_metadata=true", "/api/v1/ledger/metadata?ledger_id=LEDGER", "/api/v1/bookie/gc_details", "/api/v1/bookie/gc/suspend_compaction", "/api/v1/bookie/state", "/api/v1/bookie/sanity", "/api/v1/bookie/info", "/api/v1/bookie/cluster_info")) {
+            transcript.append("GET %s\n%s".formatted(path, maskValues(get(filled(path)).body())));
+        }
+
+        try (InputStream expected = getClass().getResourceAsStream("bookie-api.txt")) {
+            assertThat(transcript.toString()).isEqualTo(new String(Objects.requireNonNull(expected).readAllBytes(), StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Replaces each value with its type, and empties the lists whose length depends on timing. */
+    private static String maskValues(String json) {
+        return json.replace(folder.toString(), "DIR")
+                .replace("\"" + ledger + "\" : ", "\"0\" : ")
+                .replaceAll("(\"(?:slow|p50Millis|p99Millis)\" : )\\[.*]", "$1[ ]")
+                .replaceAll(" : \"[^\"]*\"", " : STRING")
+                .replaceAll(" : (true|false)", " : BOOLEAN")
+                .replaceAll(" : -?\\d+\\.[\\dE-]+", " : DECIMAL")
+                .replaceAll(" : -?\\d+", " : INTEGER");
     }
 
     private static String filled(String text) {

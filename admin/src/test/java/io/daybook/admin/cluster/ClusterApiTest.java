@@ -1,5 +1,6 @@
 package io.daybook.admin.cluster;
 
+import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.admin.AdminServer;
@@ -19,7 +20,7 @@ final class ClusterApiTest {
     void theDescriptionNamesEveryPathAndNoOther() throws IOException {
         SimNode server = new SimWorld(1).node("server");
         ClusterLayout cluster = new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null);
-        ClusterApi api = new ClusterApi(server.metaStore(), cluster, false, server.loop("admin"), () -> {});
+        ClusterApi api = new ClusterApi(server.metaStore(), cluster, false, port -> new CompletableFuture<>(), server.loop("admin"), () -> {});
 
         Map<String, Object> description;
         try (InputStream file = AdminServer.class.getResourceAsStream("openapi.json")) {
