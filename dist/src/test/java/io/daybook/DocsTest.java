@@ -85,7 +85,9 @@ final class DocsTest {
                         settings.stream().map(ConfigSetting::path).toList());
         for (ConfigSetting setting : settings) {
             SettingRow row = rows.get(setting.path());
-            assertThat(row.description()).as("description of %s", setting.path()).matches("[A-Z].+\\.");
+            assertThat(row.description())
+                    .as("description of %s", setting.path())
+                    .matches("[A-Z].+\\.");
             assertThat(row.defaultValue()).as("default of %s", setting.path()).isEqualTo(byDefault(setting));
             if (row.range().startsWith("`")) {
                 assertAllowedValues(setting, row.range().replace("`", "").split(", "));

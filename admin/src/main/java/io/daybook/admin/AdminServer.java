@@ -37,7 +37,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP server for operators. It has {@code /livez}, {@code /readyz}, {@code /metrics}, the console, a description of {@code /api/v2}, and the services it is given; all of them behind one {@link Guard}.
+ * The HTTP server through which operators monitor and manage a bookie or proxy. It serves {@code /livez},
+ * {@code /readyz}, {@code /metrics}, the console, the OpenAPI description of {@code /api/v2}, and any services added
+ * through the builder. Every request is checked for its host name and origin, and requests that change state need the
+ * admin token.
  *
  * <pre>{@code
  * AdminServer admin = AdminServer.builder()
@@ -48,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * admin.allowChanges(AdminToken.in(directory, entropy));
  * }</pre>
  *
- * <p>Safe from any thread.
+ * <p>Thread safety: all methods may be called from any thread.
  */
 public final class AdminServer implements AutoCloseable {
     private static final Duration REQUEST_MAX = Duration.ofSeconds(30);
@@ -73,7 +76,8 @@ public final class AdminServer implements AutoCloseable {
         HostPort bind = builder.bind;
         page = new MetricsPage(builder.texts);
         guard = new Guard(builder.names, builder.secrets);
-        // the registry is of no use, and its own: several servers of a process have the same meters
+        // Armeria's own metrics are discarded. Each server gets a separate registry for them, because several servers
+        // in one process would register the same names.
         ServerBuilder made = Server.builder()
                 .http(new InetSocketAddress(bind.host(), bind.port()))
                 .requestTimeout(REQUEST_MAX)
@@ -88,7 +92,7 @@ public final class AdminServer implements AutoCloseable {
                 .disableServerHeader()
                 .meterRegistry(new CompositeMeterRegistry())
                 .errorHandler(Problem.HANDLER)
-                .service("/livez", (context, request) -> JsonAnswer.of(Map.of("alive", true)))
+                .service("/livez", (context, request) -> AdminJson.response(Map.of("alive", true)))
                 .service("/readyz", new Health(builder.checks))
                 .service("/metrics", page)
                 .service(
@@ -110,7 +114,8 @@ public final class AdminServer implements AutoCloseable {
         HeadLimit.set(made, HEADERS_MAX);
         builder.services.forEach((prefix, service) -> {
             made.serviceUnder(prefix, service);
-            if (!prefix.endsWith("/")) { // else it would be redirected to the path with a slash
+            if (!prefix.endsWith("/")) {
+                // Without this route, Armeria would redirect to the path with a trailing slash.
                 made.service(prefix, service);
             }
         });
@@ -133,52 +138,73 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private static HttpResponse nothing(ServiceRequestContext context, HttpRequest request) {
-        return Problem.of(HttpStatus.NOT_FOUND, "there is nothing at " + context.path());
+        return Problem.of(HttpStatus.NOT_FOUND, "unknown path " + context.path());
     }
 
-    /** On any free loopback port, unless told otherwise. */
+    /** Returns a builder. By default, the server listens on a free loopback port. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Where it listens. */
+    /** Returns the address that the server listens on, with the actual port. */
     public HostPort address() {
         return address;
     }
 
-    /** Shows these meters at {@code /metrics}, with further {@code tags}, pairs of name and value, where several have meters of one name. */
-    public void show(LastMinute meters, String... tags) {
-        MetricsBinder binder = new MetricsBinder(meters, tags);
-        shown.put(meters, binder);
+    /**
+     * Adds metrics to {@code /metrics}.
+     *
+     * @param metrics the metrics, with their values of the last minute
+     * @param tags additional tags as alternating names and values, to distinguish metrics of the same name
+     */
+    public void show(LastMinute metrics, String... tags) {
+        MetricsBinder binder = new MetricsBinder(metrics, tags);
+        shown.put(metrics, binder);
         page.add(binder);
     }
 
-    /** Takes these meters off {@code /metrics}. */
-    public void hide(LastMinute meters) {
-        MetricsBinder binder = shown.remove(meters);
+    /**
+     * Removes metrics from {@code /metrics}. Does nothing if they are not exposed.
+     *
+     * @param metrics the object that was passed to {@link #show}
+     */
+    public void hide(LastMinute metrics) {
+        MetricsBinder binder = shown.remove(metrics);
         if (binder != null) {
             page.remove(binder);
         }
     }
 
-    /** From now on takes calls that change something, from those who have {@code token}. Until then they are told to come again. */
+    /**
+     * Starts to accept requests that change state, if they carry the given token. Until this method or
+     * {@link #refuseChanges} is called, such requests fail with status 503.
+     *
+     * @param token the token that callers must send
+     */
     public void allowChanges(AdminToken token) {
         guard.accept(token);
     }
 
-    /** There will be no token, so nobody can change anything; {@code why} tells callers what to do about it. */
+    /**
+     * Declares that this server has no token. Requests that need the token then fail with status 403.
+     *
+     * @param reason the error message for those requests, which should tell the caller what to do
+     */
     public void refuseChanges(String why) {
         guard.refuse(why);
     }
 
-    /** Ends it, behind the caller: requests that are being answered have a second, and the threads of the listener take two. */
+    /**
+     * Starts to shut the server down, and returns without waiting. Requests in flight get one second to complete, and
+     * the listener's threads end within two seconds.
+     */
     @Override
     public void close() {
         notes.cancel(false);
         server.stop().thenRun(page::close);
     }
 
-    /** What the server has and where it listens. */
+    /** Configures and starts an {@link AdminServer}. Not thread-safe. */
     public static final class Builder {
         private HostPort bind = new HostPort("127.0.0.1", 0);
         private final List<String> names = new ArrayList<>();
@@ -190,54 +216,98 @@ public final class AdminServer implements AutoCloseable {
 
         private Builder() {}
 
-        /** Where to listen; port 0 takes any free one. */
-        public Builder bind(HostPort where) {
-            bind = where;
+        /**
+         * Sets the address to listen on.
+         *
+         * @param address the host and port; port 0 selects a free port
+         */
+        public Builder bind(HostPort address) {
+            bind = address;
             return this;
         }
 
-        /** A host name under which others know this server. Requests for unknown names are refused: they may come from a web page that was pointed here. */
+        /**
+         * Adds a host name that requests may use in their {@code Host} header. Unknown names are rejected to prevent
+         * DNS rebinding. Loopback names and the server's own address are always accepted.
+         *
+         * @param host a host name or IP address, without port
+         */
         public Builder name(String host) {
             names.add(host);
             return this;
         }
 
-        /** A condition for {@code /readyz}: {@code reason} says why it does not hold, or null. Called on an event loop, so it must not wait. */
+        /**
+         * Adds a readiness check to {@code /readyz}.
+         *
+         * @param name the name of the check in the response
+         * @param reason returns null if the check passes, and otherwise why it fails; runs on an event loop, so it must
+         *     not block
+         */
         public Builder check(String name, Supplier<@Nullable String> reason) {
             checks.put(name, reason);
             return this;
         }
 
-        /** Shows these meters at {@code /metrics}, with further {@code tags}, pairs of name and value, where several have meters of one name. */
+        /**
+         * Adds metrics to {@code /metrics}.
+         *
+         * @param metrics the metrics to expose
+         * @param tags additional tags as alternating names and values, to distinguish metrics of the same name
+         */
         public Builder metrics(Metrics some, String... tags) {
             return metrics(new LastMinute(some, SystemClock.INSTANCE), tags);
         }
 
-        /** As {@link #metrics(Metrics, String...)}, for meters that the caller looks at, too. */
+        /**
+         * Adds metrics to {@code /metrics}, sharing an existing one-minute window with the caller.
+         *
+         * @param metrics the metrics, with their values of the last minute
+         * @param tags additional tags as alternating names and values, to distinguish metrics of the same name
+         */
         public Builder metrics(LastMinute some, String... tags) {
             meters.add(server -> server.show(some, tags));
             return this;
         }
 
-        /** Adds lines to {@code /metrics}, in Prometheus' text format, with names that are not among the meters. Called on a thread that may wait. */
+        /**
+         * Appends raw text to {@code /metrics}.
+         *
+         * @param lines returns lines in the Prometheus text format, whose names must differ from those of all other
+         *     metrics; called for each scrape, on a thread that may block
+         */
         public Builder metricsText(Supplier<String> lines) {
             texts.add(lines);
             return this;
         }
 
-        /** Lets nobody even look at paths that begin with {@code prefix} without the token: for what users have stored. */
+        /**
+         * Requires the admin token even for reading the given paths. Use this for paths that return user data.
+         *
+         * @param prefix the beginning of the paths to protect
+         */
         public Builder secretUnder(String prefix) {
             secrets.add(prefix);
             return this;
         }
 
-        /** Adds a service for all paths that begin with {@code prefix}; of several prefixes the longest counts. It is reached only by those whom the guard lets in. */
+        /**
+         * Adds a service for all paths that begin with a prefix. If several prefixes match, the longest wins. The
+         * service receives only requests that have passed the host, origin and token checks.
+         *
+         * @param prefix the beginning of the paths to serve
+         * @param service the service that handles them
+         */
         public Builder serviceUnder(String prefix, HttpService service) {
             services.put(prefix, service);
             return this;
         }
 
-        /** Listens from now on; fails with {@link TransportException} when the port is taken. */
+        /**
+         * Starts the server, and blocks until it listens.
+         *
+         * @throws TransportException if the address cannot be bound, for example because the port is in use
+         */
         public AdminServer open() {
             AdminServer server = new AdminServer(this);
             meters.forEach(each -> each.accept(server));

@@ -14,7 +14,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.Base64;
 
-/** What a caller must know to change something: {@code Authorization: Bearer TOKEN}. */
+/**
+ * The secret that authorizes changes through an {@link AdminServer}. Callers send it in the header
+ * {@code Authorization: Bearer TOKEN}. Immutable; {@link #toString} does not reveal it.
+ */
 public final class AdminToken {
     private static final String FILE = "admin-token";
     private static final int BYTES = 24;
@@ -27,7 +30,12 @@ public final class AdminToken {
         this.secret = secret.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** A token that was chosen elsewhere, of 16 characters or more. */
+    /**
+     * Wraps an existing secret.
+     *
+     * @param secret the token's text
+     * @throws IllegalArgumentException if the secret has fewer than 16 characters
+     */
     public static AdminToken of(String secret) {
         Check.argument(
                 secret.length() >= LENGTH_MIN,
@@ -37,7 +45,14 @@ public final class AdminToken {
         return new AdminToken(secret);
     }
 
-    /** The token in the file {@code admin-token} of {@code directory}, which only its owner may read; the first time it is made. */
+    /**
+     * Reads the token from the file {@code admin-token}. If the file does not exist, creates it with a random token and
+     * makes it readable only by its owner.
+     *
+     * @param directory the existing directory of the file
+     * @param entropy the source of random bytes for a new token
+     * @throws IOException if the file cannot be created or read, is readable by other users, or has no valid token
+     */
     public static AdminToken in(Path directory, Entropy entropy) throws IOException {
         Path file = directory.resolve(FILE);
         if (!Files.exists(file)) {
@@ -56,12 +71,19 @@ public final class AdminToken {
         String secret = Secret.in(file).reveal();
         if (secret.length() < LENGTH_MIN) {
             throw new FileSystemException(
-                    file.toString(), null, "it holds no token; delete it, and the next start makes one");
+                    file.toString(),
+                    null,
+                    "the file does not contain a valid token; delete it, and the next start creates a new one");
         }
         return new AdminToken(secret);
     }
 
-    /** Whether {@code authorization}, the value of that header, has this token. Takes as long for any wrong one. */
+    /**
+     * Returns whether an {@code Authorization} header carries this token. The comparison takes constant time, so it
+     * does not reveal how much of a wrong token was correct.
+     *
+     * @param authorization the value of the header
+     */
     public boolean isIn(String authorization) {
         return authorization.regionMatches(true, 0, "Bearer ", 0, 7)
                 && MessageDigest.isEqual(

@@ -11,19 +11,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes answers that take too long for an event loop, one after the other on one thread, which ends when nobody asks. Armeria's pool for such work starts a
- * thread for each task until it has 200, and its queue has no limit.
+ * Builds HTTP responses that would block an event loop, one at a time on a dedicated thread that ends when it is idle.
+ * Armeria's blocking executor is not used, because it starts a thread for each task until it has 200, and its queue is
+ * unbounded.
  *
- * <p>Safe from any thread.
+ * <p>Thread safety: may be called from any thread.
  */
 public final class BlockingAnswers {
     static final int WAITING_MAX = 256;
-    private static final int IDLE_MINUTES = 2; // longer than from one scrape to the next
+    // Longer than a typical scrape interval, so that the thread is reused.
+    private static final int IDLE_MINUTES = 2;
 
     private final String subject;
     private final ThreadPoolExecutor thread;
 
-    /** @param subject one word for what is asked, such as "disks" */
+    /**
+     * @param subject one word that names the work in the thread's name and in errors, such as "disks"
+     */
     public BlockingAnswers(String subject) {
         this.subject = subject;
         this.thread = new ThreadPoolExecutor(
@@ -36,14 +40,14 @@ public final class BlockingAnswers {
         thread.allowCoreThreadTimeOut(true);
     }
 
-    /** What {@code answer} makes when it is its turn; 503 if too many wait. */
+    /** Queues {@code task} and completes with its response, or with status 503 if the queue is full. */
     public CompletableFuture<HttpResponse> make(Supplier<HttpResponse> answer) {
         try {
             return CompletableFuture.supplyAsync(answer, thread);
         } catch (RejectedExecutionException full) {
             return CompletableFuture.completedFuture(Problem.of(
                     HttpStatus.SERVICE_UNAVAILABLE,
-                    "%s requests wait for the %s already; ask again later".formatted(WAITING_MAX, subject)));
+                    "%s requests for the %s are already queued; retry later".formatted(WAITING_MAX, subject)));
         }
     }
 }

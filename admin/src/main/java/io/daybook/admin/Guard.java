@@ -15,10 +15,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides who may ask for what. Whoever reaches the port may look at the server; to change something, or to see what users have stored, takes the token.
+ * Authorizes every request to the admin server. Reading needs no credentials. Changing state, or reading user data,
+ * requires the admin token.
  *
- * <p>A browser lets any web page send requests to any address, this machine's own included, and a page whose name is pointed here after it was loaded may read the answers, too. So
- * a request must name this server as one of its own names or the address where it arrived, and a page must come from here.
+ * <p>The guard also protects against malicious web pages, which a browser lets send requests to any address, including
+ * loopback. With DNS rebinding, such a page could even read the responses. Therefore the {@code Host} header must be
+ * one of this server's names or the address at which the request arrived, and an {@code Origin} header must refer to
+ * this server.
  */
 final class Guard implements DecoratingHttpServiceFunction {
     private static final Set<HttpMethod> LOOKING = Set.of(HttpMethod.GET, HttpMethod.HEAD);
@@ -27,20 +30,22 @@ final class Guard implements DecoratingHttpServiceFunction {
 
     private final HostNames names;
     private final List<String> secrets;
-    private volatile @Nullable AdminToken token; // once it is known
-    private volatile @Nullable String never; // why it never will be
+    // Null until the server has loaded its token.
+    private volatile @Nullable AdminToken token;
+    // Why the server will never have a token; null if it has one or may still get one.
+    private volatile @Nullable String never;
 
     /**
-     * @param more names of this server besides those of loopback addresses
-     * @param secrets beginnings of paths at which nobody may look without the token
+     * @param additionalNames the accepted host names besides the loopback names
+     * @param protectedPrefixes the prefixes of paths that require the token even for reading
      */
     Guard(List<String> more, List<String> secrets) {
         this.secrets = List.copyOf(secrets);
         this.names = new HostNames(more);
     }
 
-    void accept(AdminToken known) {
-        token = known;
+    void accept(AdminToken adminToken) {
+        token = adminToken;
     }
 
     void refuse(String why) {
@@ -62,24 +67,25 @@ final class Guard implements DecoratingHttpServiceFunction {
     private @Nullable HttpResponse refusal(ServiceRequestContext context, HttpRequest request) {
         String authority = Objects.requireNonNullElse(request.authority(), "");
         if (request.headers().getAll(HttpHeaderNames.HOST).size() > 1) {
-            return Problem.of(HttpStatus.BAD_REQUEST, "the request names several hosts; name one");
+            return Problem.of(HttpStatus.BAD_REQUEST, "the request has several Host headers; send only one");
         }
         if (!names.accepts(authority, context.localAddress().getAddress())) {
             return Problem.of(
                     HttpStatus.MISDIRECTED_REQUEST,
-                    "this server is not called '%s'; use its address, or add the name to its settings"
+                    "this server does not accept the host name '%s'; use its address, or add the name to its admin.names setting"
                             .formatted(HostNames.hostOf(authority)));
         }
         String origin = request.headers().get(HttpHeaderNames.ORIGIN);
         if (origin != null && !HostNames.isSameOrigin(origin, authority)) {
-            return Problem.of(HttpStatus.FORBIDDEN, "a web page from %s may not use this server".formatted(origin));
+            return Problem.of(HttpStatus.FORBIDDEN, "cross-origin requests from %s are not allowed".formatted(origin));
         }
         if (LOOKING.contains(request.method()) && secrets.stream().noneMatch(context.path()::startsWith)) {
             return null;
         }
         return CHANGING.contains(request.method()) || LOOKING.contains(request.method())
                 ? unlessKnown(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""))
-                : Problem.of(HttpStatus.METHOD_NOT_ALLOWED, "there is no method %s here".formatted(request.method()));
+                : Problem.of(
+                        HttpStatus.METHOD_NOT_ALLOWED, "the method %s is not supported".formatted(request.method()));
     }
 
     private @Nullable HttpResponse unlessKnown(String authorization) {
@@ -91,7 +97,7 @@ final class Guard implements DecoratingHttpServiceFunction {
         if (known == null) {
             return Problem.of(
                     HttpStatus.SERVICE_UNAVAILABLE,
-                    "this server takes no orders now: it is starting, or has no token, as its log says");
+                    "this server does not accept changes now: it is still starting, or has no admin token; see its log");
         }
         if (known.isIn(authorization)) {
             return null;
@@ -99,8 +105,8 @@ final class Guard implements DecoratingHttpServiceFunction {
         return Problem.of(
                         HttpStatus.UNAUTHORIZED,
                         authorization.isEmpty()
-                                ? "this call needs the admin token: send it as 'Authorization: Bearer TOKEN'"
-                                : "this is not the admin token of this server")
+                                ? "this request requires the admin token: send it as 'Authorization: Bearer TOKEN'"
+                                : "the token is not this server's admin token")
                 .mapHeaders(headers -> challenge(headers));
     }
 

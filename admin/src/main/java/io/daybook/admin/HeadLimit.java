@@ -18,9 +18,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hangs up on clients that take too long to say what they want: who sends a byte now and then is never idle, and could hold every connection of a server.
+ * Closes connections whose request headers arrive too slowly (a Slowloris attack). An idle timeout does not catch a
+ * client that sends one byte at a time, and such clients could occupy all connections of a server.
  *
- * <p>The time runs from the connection to its first request, or to the preface of HTTP/2, TLS included; over HTTP/1 also from the first byte of each further one until its headers are whole.
+ * <p>The first deadline covers the time from the connection, including the TLS handshake, to the first request or the
+ * HTTP/2 preface. With HTTP/1, each later request also has a deadline from its first byte to the end of its headers.
  */
 public final class HeadLimit {
     private static final AttributeKey<Line> LINE = AttributeKey.valueOf(HeadLimit.class, "line");
@@ -31,7 +33,7 @@ public final class HeadLimit {
         this.patienceNanos = patience.toNanos();
     }
 
-    /** Bounds the connections of {@code server}. */
+    /** Installs the timeout on all connections of {@code server}. */
     public static void set(ServerBuilder server, Duration patience) {
         HeadLimit limit = new HeadLimit(patience);
         server.childChannelPipelineCustomizer(limit::watch).decorator(HeadLimit::reached);
@@ -56,15 +58,16 @@ public final class HeadLimit {
         return next.serve(context, request);
     }
 
-    /** It says more than requests, and may be connected ahead of need. */
+    /** HTTP/2 connections are exempt: they carry frames other than requests, and clients may open them in advance. */
     private static boolean speaksHttp2(ChannelPipeline pipeline) {
         return pipeline.get(Http2ConnectionHandler.class) != null;
     }
 
-    /** One connection; belongs to its event loop. */
+    /** Tracks the deadline of one connection. Confined to the connection's event loop. */
     private final class Line extends ChannelInboundHandlerAdapter {
-        private int requests; // being answered
-        private @Nullable Future<?> deadline; // while headers are awaited
+        private int requests;
+        // Set only while the server waits for headers.
+        private @Nullable Future<?> deadline;
 
         private void expect(Channel channel) {
             deadline = channel.eventLoop().schedule(() -> late(channel), patienceNanos, TimeUnit.NANOSECONDS);

@@ -7,33 +7,31 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /readyz}: whether the server can do its work now, and if not, why. */
+/** Serves {@code /readyz}: status 200 if all readiness checks pass, and otherwise 503 with the reasons. */
 final class Health implements HttpService {
     private final Map<String, Supplier<@Nullable String>> checks;
 
-    /** @param checks by name; each returns why it is not ready, or null */
+    /** @param checks the checks by name; each returns null if it passes, and otherwise the reason */
     Health(Map<String, Supplier<@Nullable String>> checks) {
         this.checks = new LinkedHashMap<>(checks);
     }
 
+    private record Readiness(boolean ready, Map<String, CheckResult> checks) {}
+
+    private record CheckResult(boolean ready, @Nullable String reason) {}
+
     @Override
     public HttpResponse serve(ServiceRequestContext context, HttpRequest request) {
-        Map<String, Object> answers = new LinkedHashMap<>();
-        boolean ready = true;
-        for (Map.Entry<String, Supplier<@Nullable String>> check : checks.entrySet()) {
-            String reason = check.getValue().get();
-            answers.put(
-                    check.getKey(),
-                    reason == null ? Map.of("ready", true) : new TreeMap<>(Map.of("ready", false, "reason", reason)));
-            ready &= reason == null;
-        }
-        Map<String, Object> all = new LinkedHashMap<>();
-        all.put("ready", ready);
-        all.put("checks", answers);
-        return JsonAnswer.of(ready ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE, all);
+        Map<String, CheckResult> results = new LinkedHashMap<>();
+        checks.forEach((name, check) -> {
+            String reason = check.get();
+            results.put(name, new CheckResult(reason == null, reason));
+        });
+        boolean ready = results.values().stream().allMatch(CheckResult::ready);
+        return AdminJson.response(
+                ready ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE, new Readiness(ready, results));
     }
 }

@@ -18,17 +18,20 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** {@code /metrics}: all meters, and those of the process, as Prometheus reads them. */
+/** Serves {@code /metrics} in the Prometheus text format: the bound Daybook metrics, and those of the JVM. */
 final class MetricsPage implements HttpService, AutoCloseable {
     private static final MediaType TEXT = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final JvmGcMetrics collections = new JvmGcMetrics(); // listens to the collector until it is closed
+    // Listens for garbage collections until it is closed.
+    private final JvmGcMetrics collections = new JvmGcMetrics();
 
     private final BlockingAnswers answers = new BlockingAnswers("metrics");
     private final List<Supplier<String>> texts;
 
-    /** @param texts further lines, in the format of this page */
+    /**
+     * @param texts suppliers of additional lines in the Prometheus text format
+     */
     MetricsPage(List<Supplier<String>> texts) {
         this.texts = List.copyOf(texts);
         collections.bindTo(registry);

@@ -19,18 +19,19 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Futures;
 import io.daybook.ledger.LedgerException;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Refusals and failures as {@code application/problem+json}: the status, and one sentence that says what, which, and what to do. */
+/**
+ * Creates error responses in the format {@code application/problem+json}. Each has a status and one sentence that says
+ * what failed and what to do.
+ */
 public final class Problem {
     private static final Logger LOG = LoggerFactory.getLogger(Problem.class);
     private static final MediaType TYPE = MediaType.create("application", "problem+json");
 
-    /** Answers for services that fail and for requests that reach none. */
+    /** Renders exceptions of services, and the errors that Armeria detects before a request reaches a service. */
     static final ServerErrorHandler HANDLER = new ServerErrorHandler() {
         @Override
         public HttpResponse onServiceException(ServiceRequestContext context, Throwable cause) {
@@ -51,12 +52,15 @@ public final class Problem {
 
     private Problem() {}
 
-    /** Status and sentence. */
+    /** Returns an error response with {@code sentence} as its detail. */
     public static HttpResponse of(HttpStatus status, String sentence) {
         return HttpResponse.of(status, TYPE, HttpData.wrap(bytes(status, sentence)));
     }
 
-    /** The answer to a request that failed with {@code thrown}. Failures made for people are told as they are; others are logged here and told to be there. */
+    /**
+     * Maps an exception to an error response. Messages that are written for users are passed on. An unexpected
+     * exception is logged, and the response only refers to the log.
+     */
     public static HttpResponse of(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
         if (failure instanceof HttpStatusException known) {
@@ -79,34 +83,33 @@ public final class Problem {
                     String.valueOf(known.getMessage()));
         }
         if (Exceptions.isExpected(failure) || failure instanceof ResponseCompleteException) {
-            return of(HttpStatus.SERVICE_UNAVAILABLE, "the connection ended"); // for a client that has gone
+            // The client has disconnected, so it will not see this response.
+            return of(HttpStatus.SERVICE_UNAVAILABLE, "the connection was closed");
         }
         if (failure instanceof ShuttingDownException) {
             return of(HttpStatus.SERVICE_UNAVAILABLE, "this server is shutting down; retry later");
         }
         if (failure instanceof TimeoutException) {
-            return of(HttpStatus.GATEWAY_TIMEOUT, "there was no answer in time; ask again, or see the server's log");
+            return of(HttpStatus.GATEWAY_TIMEOUT, "the request timed out; retry it, or see the server's log");
         }
         LOG.error("an admin request failed", failure);
-        return of(HttpStatus.INTERNAL_SERVER_ERROR, "this server has failed, and its log says why");
+        return of(HttpStatus.INTERNAL_SERVER_ERROR, "internal error; see the server's log");
     }
 
     private static String sentence(HttpStatus status) {
         return switch (status.code()) {
-            case 404 -> "there is nothing at this path";
-            case 405 -> "this path does not take this method";
+            case 404 -> "unknown path";
+            case 405 -> "this path does not support this method";
             case 413 -> "the request is too large";
             case 414 -> "the path is too long";
             case 431 -> "the headers are too large";
-            default -> "the request was refused: " + status.reasonPhrase();
+            default -> "the request was rejected: " + status.reasonPhrase();
         };
     }
 
     private static byte[] bytes(HttpStatus status, String sentence) {
-        Map<String, Object> problem = new LinkedHashMap<>();
-        problem.put("title", status.reasonPhrase());
-        problem.put("status", status.code());
-        problem.put("detail", sentence);
-        return JsonAnswer.bytes(problem);
+        return AdminJson.indented(new Body(status.reasonPhrase(), status.code(), sentence));
     }
+
+    private record Body(String title, int status, String detail) {}
 }

@@ -1,11 +1,14 @@
 /**
- * The HTTP server with which a bookie or a proxy is watched and operated: health, metrics, the API for operators, and the pages of the console.
+ * The HTTP server through which operators monitor and manage a bookie or proxy: health checks, metrics, the admin API
+ * and the web console.
  *
- * <p>{@link io.daybook.admin.AdminServer} puts it together. {@link io.daybook.admin.Guard} decides who may ask for what; every path is behind it. Answers are made with {@link
- * io.daybook.admin.JsonAnswer}, refusals with {@link io.daybook.admin.Problem}. Nothing here knows a bookie or a proxy: they give their meters and checks, and services for paths of
- * their own.
+ * <p>{@link io.daybook.admin.AdminServer} is the entry point, and {@code RequestGuard} authorizes each of its requests.
+ * {@link io.daybook.admin.AdminJson} creates JSON responses, and {@link io.daybook.admin.Problem} creates error
+ * responses. This package does not depend on the bookie or the proxy, which supply their own metrics, readiness checks
+ * and services.
  *
- * <p>Requests run on Armeria's event loops; what may wait, for a disk or another server, belongs on the context's blocking executor or behind a future.
+ * <p>Requests run on Armeria's event loops. Work that waits for a disk or another server must be asynchronous, or run
+ * in a {@link io.daybook.admin.BlockingAnswers}.
  */
 @NullMarked
 package io.daybook.admin;

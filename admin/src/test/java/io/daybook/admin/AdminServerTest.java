@@ -81,8 +81,8 @@ final class AdminServerTest {
     @Test
     void theLongestPrefixCounts() throws Exception {
         try (AdminServer server = AdminServer.builder()
-                .serviceUnder("/api/", (context, request) -> JsonAnswer.of("short"))
-                .serviceUnder("/api/v2/", (context, request) -> JsonAnswer.of("long"))
+                .serviceUnder("/api/", (context, request) -> AdminJson.response("short"))
+                .serviceUnder("/api/v2/", (context, request) -> AdminJson.response("long"))
                 .open()) {
 
             assertThat(get(server, "/api/v2/x").body()).contains("long");

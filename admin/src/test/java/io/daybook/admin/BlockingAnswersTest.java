@@ -26,7 +26,7 @@ final class BlockingAnswersTest {
 
         AggregatedHttpResponse refusal = tooMany.join().aggregate().join();
         assertThat(refusal.status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
-        assertThat(refusal.contentUtf8()).contains("256 requests wait for the disks already");
+        assertThat(refusal.contentUtf8()).contains("256 requests for the disks are already queued");
         assertThat(taken)
                 .extracting(answer -> answer.join().aggregate().join().status())
                 .containsOnly(HttpStatus.OK);

@@ -29,10 +29,10 @@ final class HostileRequestsTest {
                         (context, request) ->
                                 HttpResponse.of(request.aggregate().thenApply(whole -> {
                                     if (whole.method().name().equals("GET")) {
-                                        return JsonAnswer.of("seen");
+                                        return AdminJson.response("seen");
                                     }
                                     CHANGES.incrementAndGet();
-                                    return JsonAnswer.of("changed");
+                                    return AdminJson.response("changed");
                                 })))
                 .open();
         server.allowChanges(AdminToken.of(TOKEN));

@@ -177,8 +177,7 @@ class ConsoleTest {
                 .open()) {
             browser.get("http://" + silent.address() + "/console/#/repair");
 
-            soon.until(ExpectedConditions.textToBe(
-                    By.className("connection"), "Connection lost. Reconnecting…"));
+            soon.until(ExpectedConditions.textToBe(By.className("connection"), "Connection lost. Reconnecting…"));
             soon.until(page -> asked.get() > 1);
             browser.get("about:blank");
         }

@@ -6,10 +6,10 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.admin.AdminJson;
 import io.daybook.admin.AdminServer;
 import io.daybook.admin.AdminToken;
 import io.daybook.admin.BlockingAnswers;
-import io.daybook.admin.JsonAnswer;
 import io.daybook.admin.Problem;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.error.FileReason;
@@ -27,18 +27,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The admin server of one bookie. It listens first, so that the bookie can register with its port, and until {@link #serve} says that the bookie is starting. Safe from any thread.
+ * The admin server of a bookie. It starts before the bookie, so that the bookie can publish the admin port in its
+ * registration. Until {@link #serve} is called, it responds that the bookie is starting.
  *
  * <pre>{@code
  * BookieAdmin admin = BookieAdmin.listen(config);
  * BookieProcess bookie = BookieProcess.start(admin.published(), host, "db").join();
  * admin.serve(bookie);
  * }</pre>
+ *
+ * <p>Thread safety: all methods may be called from any thread.
  */
 public final class BookieAdmin implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieAdmin.class);
@@ -49,10 +53,10 @@ public final class BookieAdmin implements AutoCloseable {
     private final BlockingAnswers statuses = new BlockingAnswers("status");
     private volatile @Nullable Served served;
 
-    /** What there is once the bookie has started. */
+    /** The running bookie and the services that depend on it. */
     private record Served(
             BookieProcess bookie,
-            BookieStatus status,
+            Supplier<BookieStatus> status,
             SyncHistory syncs,
             StockApi stock,
             StockMetrics meters,
@@ -77,14 +81,19 @@ public final class BookieAdmin implements AutoCloseable {
     }
 
     /**
-     * Listens where {@code config} says, which must want an admin server. Fails with TransportException when the port is taken, and with {@link BookieException.Refused} when
-     * other machines would reach it in clear though nobody allowed that. A bookie whose data is older than this rule goes on with a warning.
+     * Starts the admin server at the configured address. The configuration must have the admin server enabled.
+     *
+     * <p>The server has no TLS, so an address other than loopback requires {@code bookie.unsafe-plaintext}. For a
+     * bookie whose directories predate that check, a violation is only logged.
+     *
+     * @throws io.daybook.base.seam.TransportException if the port is in use
+     * @throws BookieException.Refused if the address requires {@code bookie.unsafe-plaintext}, and that is not set
      */
     public static BookieAdmin listen(BookieConfig config) {
         HostPort bind = config.admin().bind();
         if (!bind.isLoopback() && !config.security().unsafePlaintext()) {
             String fault =
-                    "bookie.admin.bind is %s, where other machines reach it without TLS; leave it at 127.0.0.1, or allow it with bookie.unsafe-plaintext=true"
+                    "bookie.admin.bind is %s, which other machines can reach without TLS; leave it at 127.0.0.1, or allow it with bookie.unsafe-plaintext=true"
                             .formatted(bind.host());
             if (!isOlderThanRule(config.layout().allJournals())) {
                 throw new BookieException.Refused(fault);
@@ -94,23 +103,25 @@ public final class BookieAdmin implements AutoCloseable {
         return new BookieAdmin(config);
     }
 
-    /** Whether these are the journals of a bookie that was made before plaintext had to be allowed. */
+    /** Returns whether these journals were formatted by a version that did not check for plaintext yet. */
     private static boolean isOlderThanRule(List<Path> journals) {
         return journals.stream().anyMatch(journal -> Files.exists(Layout.cookie(journal)))
                 && journals.stream().noneMatch(journal -> Files.exists(Layout.noPlaintext(journal)));
     }
 
-    /** Where others reach it. */
+    /** Returns the address at which other machines reach the admin server. */
     public HostPort address() {
         return Objects.requireNonNullElse(published().adminAddress(), server.address());
     }
 
-    /** The configuration with which the bookie registers this server. */
+    /** Returns the configuration to start the bookie with, which includes the actual admin port. */
     public BookieConfig published() {
         return config.withAdmin(config.admin().listening(server.address().port()));
     }
 
-    /** Shows {@code bookie}, which was started with {@link #published}, instead of the one before. */
+    /**
+     * Starts to serve {@code bookie}, replacing any previous one. It must have been started with {@link #published}.
+     */
     public void serve(BookieProcess bookie) {
         allowChanges();
         Served before = served;
@@ -123,7 +134,7 @@ public final class BookieAdmin implements AutoCloseable {
         SyncHistory syncs = new SyncHistory(meters, config.layout().allJournals());
         served = new Served(
                 bookie,
-                new BookieStatus(bookie, config.layout(), meters, syncs),
+                () -> BookieStatus.of(bookie, config.layout(), meters, syncs),
                 syncs,
                 new StockApi(bookie, config, meters),
                 new StockMetrics(recent),
@@ -140,7 +151,7 @@ public final class BookieAdmin implements AutoCloseable {
         }
     }
 
-    /** With the token of the first storage directory that can be used: a bookie may go on without some. */
+    /** Loads the admin token from the first usable storage directory. A bookie can run with some disks failed. */
     private void allowChanges() {
         String why = "";
         for (Path directory : config.layout().allData()) {
@@ -151,14 +162,13 @@ public final class BookieAdmin implements AutoCloseable {
                 why = FileReason.of(unusable);
             }
         }
-        LOG.warn("the admin server takes no orders, since it has no token: {}", why);
-        server.refuseChanges(
-                "this bookie takes no orders here, since its admin token cannot be read; its log says why");
+        LOG.warn("the admin server is read-only, because it has no token: {}", why);
+        server.refuseChanges("this admin server is read-only, because its token cannot be read; see the bookie's log");
     }
 
     private @Nullable String whyNotReady() {
         Served now = served;
-        return now == null ? "it is starting" : now.bookie().serves() ? null : "it is stopping";
+        return now == null ? "the bookie is starting" : now.bookie().serves() ? null : "the bookie is stopping";
     }
 
     private String stockMetrics() {
@@ -182,16 +192,17 @@ public final class BookieAdmin implements AutoCloseable {
             return starting();
         }
         if (!context.path().equals(STATUS)) {
-            return Problem.of(HttpStatus.NOT_FOUND, "there is nothing at " + context.path());
+            return Problem.of(HttpStatus.NOT_FOUND, "unknown path " + context.path());
         }
         if (request.method() != HttpMethod.GET && request.method() != HttpMethod.HEAD) {
-            return Problem.of(HttpStatus.METHOD_NOT_ALLOWED, "the status of a bookie can only be read");
+            return Problem.of(HttpStatus.METHOD_NOT_ALLOWED, "this path only supports GET");
         }
-        return HttpResponse.of(statuses.make(() -> JsonAnswer.of(now.status().get())));
+        return HttpResponse.of(
+                statuses.make(() -> AdminJson.response(now.status().get())));
     }
 
     private static HttpResponse starting() {
-        return Problem.of(HttpStatus.SERVICE_UNAVAILABLE, "the bookie is starting; ask again in a moment");
+        return Problem.of(HttpStatus.SERVICE_UNAVAILABLE, "the bookie is starting; retry in a moment");
     }
 
     @Override

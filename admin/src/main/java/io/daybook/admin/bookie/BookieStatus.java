@@ -8,150 +8,153 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** What {@code /api/v2/bookie} says, as the console and scripts read it: fields are added, never renamed. Rates and times are of the last minute. */
-final class BookieStatus implements Supplier<Map<String, Object>> {
-    private final BookieProcess bookie;
-    private final Layout directories;
-    private final Meters meters;
-    private final SyncHistory syncs;
+/**
+ * The response of {@code /api/v2/bookie}: the state, disks and load of one bookie. Rates and latencies cover the last
+ * minute. The fields are documented in openapi.json. Scripts and other servers read them, so they must never be renamed.
+ */
+record BookieStatus(
+        String id,
+        String address,
+        String state,
+        List<String> readOnlyReasons,
+        List<DirectoryStatus> directories,
+        List<JournalStatus> journals,
+        Map<String, SyncHistory.Latencies> syncHistory,
+        Traffic received,
+        Traffic sent,
+        long connections,
+        long pendingBytes,
+        WriteCacheStatus writeCache,
+        ReadCacheStatus readCache,
+        EntryLogStatus entryLogs,
+        GcStatus garbageCollection,
+        RepairCounts repair,
+        List<String> slow) {
 
-    BookieStatus(BookieProcess bookie, Layout directories, Meters meters, SyncHistory syncs) {
-        this.syncs = syncs;
-        this.bookie = bookie;
-        this.directories = directories;
-        this.meters = meters;
+    /** A directory has either its sizes, or the {@code problem} that prevented reading them. */
+    record DirectoryStatus(
+            String path,
+            boolean journal,
+            boolean data,
+            boolean failed,
+            @Nullable Long freeBytes,
+            @Nullable Long totalBytes,
+            @Nullable String problem) {}
+
+    record JournalStatus(
+            String directory,
+            double syncsPerSecond,
+            double syncP50Millis,
+            double syncP99Millis,
+            double writtenBytesPerSecond,
+            long queueBytes,
+            long refused) {}
+
+    record Traffic(double entriesPerSecond, double bytesPerSecond) {}
+
+    record WriteCacheStatus(long bytes, long maxBytes) {}
+
+    record ReadCacheStatus(long bytes) {}
+
+    record EntryLogStatus(long files, long bytes, long liveBytes, boolean flushBlocked) {}
+
+    record GcStatus(long rounds, long failures, long freedBytes, long copiedBytes) {}
+
+    record RepairCounts(
+            boolean auditor,
+            long markedLedgers,
+            long downBookies,
+            long suspectLedgers,
+            long repairedLedgers,
+            long copiedEntries,
+            long failures) {}
+
+    /** Collects the current status. Queries the file system, so it must not be called on an event loop. */
+    static BookieStatus of(BookieProcess bookie, Layout layout, Meters metrics, SyncHistory syncs) {
+        List<String> readOnlyReasons = bookie.whyReadOnly();
+        return new BookieStatus(
+                bookie.id().value(),
+                bookie.address().toString(),
+                !bookie.serves() ? "STOPPING" : readOnlyReasons.isEmpty() ? "WRITABLE" : "READ_ONLY",
+                readOnlyReasons,
+                layout.all().stream()
+                        .map(path -> directory(path, layout, metrics))
+                        .toList(),
+                layout.allJournals().stream()
+                        .map(path -> journal(path, metrics))
+                        .toList(),
+                syncs.get(),
+                new Traffic(metrics.perSecond("daybook.received.entries"), metrics.perSecond("daybook.received.bytes")),
+                new Traffic(metrics.perSecond("daybook.sent.entries"), metrics.perSecond("daybook.sent.bytes")),
+                metrics.sum("daybook.connections"),
+                metrics.sum("daybook.request.pending.bytes"),
+                new WriteCacheStatus(
+                        metrics.sum("daybook.cache.write.bytes"), metrics.sum("daybook.cache.write.max.bytes")),
+                new ReadCacheStatus(metrics.sum("daybook.cache.read.bytes")),
+                new EntryLogStatus(
+                        metrics.sum("daybook.entrylog.files"),
+                        metrics.sum("daybook.entrylog.bytes"),
+                        metrics.sum("daybook.entrylog.live.bytes"),
+                        metrics.sum("daybook.flush.blocked") > 0),
+                new GcStatus(
+                        metrics.sum("daybook.gc.seconds"),
+                        metrics.sum("daybook.gc.failures"),
+                        metrics.sum("daybook.compaction.freed.bytes"),
+                        metrics.sum("daybook.compaction.copied.bytes")),
+                new RepairCounts(
+                        metrics.sum("daybook.repair.auditor") > 0,
+                        metrics.sum("daybook.repair.marked.ledgers"),
+                        metrics.sum("daybook.repair.down.bookies"),
+                        metrics.sum("daybook.repair.suspect.ledgers"),
+                        metrics.sum("daybook.repair.repaired.ledgers"),
+                        metrics.sum("daybook.repair.copied.entries"),
+                        metrics.sum("daybook.repair.failures")),
+                slowComponents(layout, metrics));
     }
 
-    /** Asks the file system, which may take a moment. */
-    @Override
-    public Map<String, Object> get() {
-        Map<String, Object> all = new LinkedHashMap<>();
-        List<String> why = bookie.whyReadOnly();
-        all.put("id", bookie.id());
-        all.put("address", bookie.address());
-        all.put("state", !bookie.serves() ? "STOPPING" : why.isEmpty() ? "WRITABLE" : "READ_ONLY");
-        all.put("readOnlyReasons", why);
-        all.put("directories", directories());
-        all.put("journals", journals());
-        all.put("syncHistory", syncs.get());
-        all.put("received", traffic("received"));
-        all.put("sent", traffic("sent"));
-        all.put("connections", meters.sum("daybook.connections"));
-        all.put("pendingBytes", meters.sum("daybook.request.pending.bytes"));
-        all.put(
-                "writeCache",
-                object(
-                        "bytes", meters.sum("daybook.cache.write.bytes"),
-                        "maxBytes", meters.sum("daybook.cache.write.max.bytes")));
-        all.put("readCache", object("bytes", meters.sum("daybook.cache.read.bytes")));
-        all.put("entryLogs", entryLogs());
-        all.put("garbageCollection", garbageCollection());
-        all.put("repair", repair());
-        all.put("slow", slow());
-        return all;
+    private static DirectoryStatus directory(Path path, Layout layout, Meters metrics) {
+        String name = path.toString();
+        boolean journal = layout.allJournals().contains(path);
+        boolean data = layout.allData().contains(path);
+        boolean failed = metrics.sum("daybook.directory.failed", "directory", name) > 0;
+        try {
+            FileStore disk = Files.getFileStore(path);
+            return new DirectoryStatus(name, journal, data, failed, disk.getUsableSpace(), disk.getTotalSpace(), null);
+        } catch (IOException e) {
+            return new DirectoryStatus(name, journal, data, failed, null, null, FileReason.of(e));
+        }
     }
 
-    private List<Object> directories() {
-        List<Object> all = new ArrayList<>();
-        for (Path directory : directories.all()) {
-            Map<String, Object> one = object(
-                    "path",
-                    directory,
-                    "journal",
-                    directories.allJournals().contains(directory),
-                    "data",
-                    directories.allData().contains(directory),
-                    "failed",
-                    meters.sum("daybook.directory.failed", "directory", directory.toString()) > 0);
-            try {
-                FileStore disk = Files.getFileStore(directory);
-                one.put("freeBytes", disk.getUsableSpace());
-                one.put("totalBytes", disk.getTotalSpace());
-            } catch (IOException unusable) {
-                one.put("problem", FileReason.of(unusable));
+    private static JournalStatus journal(Path path, Meters metrics) {
+        String[] tag = {"journal", path.toString()};
+        return new JournalStatus(
+                path.toString(),
+                metrics.perSecond("daybook.journal.sync.seconds", tag),
+                metrics.millis(0.5, "daybook.journal.sync.seconds", tag),
+                metrics.millis(0.99, "daybook.journal.sync.seconds", tag),
+                metrics.perSecond("daybook.journal.written.bytes", tag),
+                metrics.sum("daybook.journal.queue.bytes", tag),
+                metrics.sum("daybook.journal.refused.appends", tag));
+    }
+
+    /** Names the disks and services on which an operation took more than a second within the last minute. */
+    private static List<String> slowComponents(Layout layout, Meters metrics) {
+        List<String> slow = new ArrayList<>();
+        for (Path directory : layout.allJournals()) {
+            if (metrics.sum("daybook.journal.slow", "journal", directory.toString()) > 0) {
+                slow.add("journal " + directory);
             }
-            all.add(one);
         }
-        return all;
-    }
-
-    private List<Object> journals() {
-        List<Object> all = new ArrayList<>();
-        for (Path directory : directories.allJournals()) {
-            String[] tag = {"journal", directory.toString()};
-            all.add(object(
-                    "directory", directory,
-                    "syncsPerSecond", meters.perSecond("daybook.journal.sync.seconds", tag),
-                    "syncP50Millis", meters.millis(0.5, "daybook.journal.sync.seconds", tag),
-                    "syncP99Millis", meters.millis(0.99, "daybook.journal.sync.seconds", tag),
-                    "writtenBytesPerSecond", meters.perSecond("daybook.journal.written.bytes", tag),
-                    "queueBytes", meters.sum("daybook.journal.queue.bytes", tag),
-                    "refused", meters.sum("daybook.journal.refused.appends", tag)));
+        if (metrics.sum("daybook.entrylog.slow") > 0) {
+            slow.add("entry logs");
         }
-        return all;
-    }
-
-    private Map<String, Object> traffic(String name) {
-        return object(
-                "entriesPerSecond", meters.perSecond("daybook." + name + ".entries"),
-                "bytesPerSecond", meters.perSecond("daybook." + name + ".bytes"));
-    }
-
-    private Map<String, Object> entryLogs() {
-        return object(
-                "files", meters.sum("daybook.entrylog.files"),
-                "bytes", meters.sum("daybook.entrylog.bytes"),
-                "liveBytes", meters.sum("daybook.entrylog.live.bytes"),
-                "flushBlocked", meters.sum("daybook.flush.blocked") > 0);
-    }
-
-    private Map<String, Object> garbageCollection() {
-        return object(
-                "rounds", meters.sum("daybook.gc.seconds"),
-                "failures", meters.sum("daybook.gc.failures"),
-                "freedBytes", meters.sum("daybook.compaction.freed.bytes"),
-                "copiedBytes", meters.sum("daybook.compaction.copied.bytes"));
-    }
-
-    private Map<String, Object> repair() {
-        return object(
-                "auditor", meters.sum("daybook.repair.auditor") > 0,
-                "markedLedgers", meters.sum("daybook.repair.marked.ledgers"),
-                "downBookies", meters.sum("daybook.repair.down.bookies"),
-                "suspectLedgers", meters.sum("daybook.repair.suspect.ledgers"),
-                "repairedLedgers", meters.sum("daybook.repair.repaired.ledgers"),
-                "copiedEntries", meters.sum("daybook.repair.copied.entries"),
-                "failures", meters.sum("daybook.repair.failures"));
-    }
-
-    /** What took over a second within the last minute. */
-    private List<String> slow() {
-        List<String> all = new ArrayList<>();
-        for (Path directory : directories.allJournals()) {
-            if (meters.sum("daybook.journal.slow", "journal", directory.toString()) > 0) {
-                all.add("journal " + directory);
-            }
+        if (metrics.sum("daybook.metadata.slow") > 0) {
+            slow.add("metadata store");
         }
-        if (meters.sum("daybook.entrylog.slow") > 0) {
-            all.add("entry logs");
-        }
-        if (meters.sum("daybook.metadata.slow") > 0) {
-            all.add("metadata store");
-        }
-        return all;
-    }
-
-    /** A JSON object of names and values in turn. */
-    static Map<String, Object> object(Object... fields) {
-        Map<String, Object> object = new LinkedHashMap<>();
-        for (int i = 0; i < fields.length; i += 2) {
-            object.put((String) fields[i], fields[i + 1]);
-        }
-        return object;
+        return slow;
     }
 }

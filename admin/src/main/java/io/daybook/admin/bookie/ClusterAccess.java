@@ -1,7 +1,7 @@
 package io.daybook.admin.bookie;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
-import io.daybook.base.exec.Promise;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
 import io.daybook.ledger.client.RepairAccess;
@@ -12,15 +12,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bookie's cluster as its admin server asks it. It is connected when somebody first wants to know: most bookies are only ever asked for their own figures. Safe from any thread.
+ * The admin server's own client connection to the cluster. It is opened on first use, because most admin servers are
+ * only asked about their own bookie.
+ *
+ * <p>Thread safety: may be called from any thread.
  */
 final class ClusterAccess implements AutoCloseable {
     private final MetadataUri uri;
     private final ClientConfig config;
-    private @Nullable CompletableFuture<Opened> opened; // guarded by this; replaced after a failure
-    private boolean closed; // guarded by this
+    // Guarded by this. Replaced if the connection attempt has failed.
+    private @Nullable CompletableFuture<Opened> opened;
+    // Guarded by this.
+    private boolean closed;
 
-    /** A connected cluster; what {@code access} gives belongs to its loop. */
+    /** An open connection. The objects in {@code access} are confined to {@link #loop}. */
     record Opened(Cluster cluster, RepairAccess access) {
         Loop loop() {
             return access.home().loop();
@@ -32,13 +37,12 @@ final class ClusterAccess implements AutoCloseable {
         this.config = config;
     }
 
-    /** Asks on the loop of the cluster. The answer fails as the question does, or with MetaException when no metadata store answers. */
+    /**
+     * Connects if necessary, and runs {@code operation} on the connection's loop. The result fails if the operation
+     * fails, or with a {@code MetaException} if the metadata store is unavailable.
+     */
     <T> CompletableFuture<T> ask(Function<Opened, CompletionStage<T>> question) {
-        return connect().thenCompose(there -> {
-            Promise<T> answer = there.loop().promise();
-            there.loop().run(() -> answer.follow(question.apply(there)));
-            return answer;
-        });
+        return connect().thenCompose(there -> Async.on(there.loop(), () -> question.apply(there)));
     }
 
     private synchronized CompletableFuture<Opened> connect() {

@@ -6,7 +6,7 @@ import io.daybook.base.metrics.Metrics;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The meters of a bookie by name, those of several tags added up. Safe from any thread. */
+/** Looks up a bookie's metrics by name, and aggregates the series that differ only in their tags. Thread-safe. */
 final class Meters {
     private final LastMinute recent;
 
@@ -14,7 +14,7 @@ final class Meters {
         this.recent = recent;
     }
 
-    /** Those called {@code name} that have these tags, pairs of name and value, among theirs. */
+    /** Returns the series of a metric that have all the given tags, which are alternating names and values. */
     Stream<Metrics.Series> all(String name, String... tags) {
         return recent.metrics().series().stream()
                 .filter(series -> series.name().equals(name) && has(series.tags(), tags));
@@ -30,17 +30,17 @@ final class Meters {
         return true;
     }
 
-    /** The sum of counters or gauges, or how often timers were used. */
+    /** Returns the sum of the matching counters or gauges. For timers, returns the number of recorded events. */
     long sum(String name, String... tags) {
         return all(name, tags).mapToLong(Metrics.Series::value).sum();
     }
 
-    /** How much counters grew per second during the last minute. */
+    /** Returns the combined rate of the matching counters over the last minute. */
     double perSecond(String name, String... tags) {
         return all(name, tags).mapToDouble(recent::perSecond).sum();
     }
 
-    /** Milliseconds that the share {@code q} of the times of the last minute did not exceed: of several timers that of the slowest. */
+    /** Returns a quantile of the last minute in milliseconds. If several timers match, returns the highest value. */
     double millis(double q, String name, String... tags) {
         return all(name, tags)
                         .map(recent::durations)

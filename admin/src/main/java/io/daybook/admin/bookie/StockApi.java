@@ -1,7 +1,5 @@
 package io.daybook.admin.bookie;
 
-import static io.daybook.admin.bookie.BookieStatus.object;
-
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
@@ -11,9 +9,15 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.admin.AdminJson;
 import io.daybook.admin.BlockingAnswers;
-import io.daybook.admin.JsonAnswer;
 import io.daybook.admin.Problem;
+import io.daybook.admin.bookie.BookKeeperJson.BookieState;
+import io.daybook.admin.bookie.BookKeeperJson.ClusterInfo;
+import io.daybook.admin.bookie.BookKeeperJson.GcDetails;
+import io.daybook.admin.bookie.BookKeeperJson.GcSuspension;
+import io.daybook.admin.bookie.BookKeeperJson.SanityResult;
+import io.daybook.admin.bookie.BookKeeperJson.ServerConfig;
 import io.daybook.bookie.repair.RepairStatus;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.server.BookieProcess;
@@ -35,6 +39,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -43,19 +48,22 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * BookKeeper's {@code /api/v1}, as its tools and dashboards ask it: everything that looks, and of what changes something that which {@code daybook bookie} can do, too. Answers have BookKeeper's
- * form, odd as some are; where nothing in Daybook corresponds, they say what is true of it.
+ * Implements BookKeeper's admin API {@code /api/v1}, so that its tools and dashboards work. It has the endpoints that
+ * read state, and those changes that {@code daybook bookie} also offers.
+ *
+ * <p>Responses copy BookKeeper's format exactly, including its oddities. Fields without a counterpart in Daybook have a
+ * constant value, such as false or 0.
  */
 final class StockApi implements HttpService, AutoCloseable {
     private static final Duration INFO_TIMEOUT = Duration.ofSeconds(5);
     private static final double GIB = 1 << 30;
 
-    /** Answers a request for what stands in the query. */
+    /** Handles a GET request, given its query parameters. */
     private interface Look {
         CompletionStage<HttpResponse> answer(QueryParams query);
     }
 
-    /** Answers a request with a body. */
+    /** Handles a PUT request, given its body. */
     private interface Change {
         CompletionStage<HttpResponse> answer(String body);
     }
@@ -87,7 +95,7 @@ final class StockApi implements HttpService, AutoCloseable {
         looks.put("bookie/list_disk_file", query -> waiting(() -> files.list(query.get("file_type", ""))));
         looks.put("bookie/info", query -> waiting(files::space));
         looks.put("bookie/gc", now(() -> Map.of("is_in_force_gc", "false")));
-        looks.put("bookie/gc_details", now(this::collections));
+        looks.put("bookie/gc_details", now(() -> List.of(GcDetails.ofRounds(meters.sum("daybook.gc.seconds")))));
         looks.put("bookie/gc/suspend_compaction", query -> suspended());
         looks.put("bookie/state", now(this::state));
         looks.put("bookie/state/readonly", now(() -> Map.of("readOnly", readOnly())));
@@ -134,41 +142,42 @@ final class StockApi implements HttpService, AutoCloseable {
                     .thenApply(body -> answer(() -> change.answer(body))));
         }
         return look == null && change == null
-                ? Problem.of(HttpStatus.NOT_FOUND, "there is nothing at " + context.path())
+                ? Problem.of(HttpStatus.NOT_FOUND, "unknown path " + context.path())
                 : Problem.of(
                         HttpStatus.METHOD_NOT_ALLOWED,
-                        "%s does not take %s; see 'daybook bookie --help' for what else can be changed"
+                        "%s does not support %s; see 'daybook bookie --help' for other ways to manage a bookie"
                                 .formatted(context.path(), request.method()));
     }
 
     private static HttpResponse answer(Supplier<CompletionStage<HttpResponse>> asked) {
         try {
             return HttpResponse.of(asked.get().exceptionally(Problem::of));
-        } catch (IllegalArgumentException refused) { // what stands in the query or the body
+        } catch (IllegalArgumentException refused) {
+            // The query or the body is invalid.
             return Problem.of(refused);
         }
     }
 
-    // ---- forms of answers
+    // ---- response helpers
 
     private static Look now(Supplier<Object> value) {
-        return query -> CompletableFuture.completedFuture(JsonAnswer.of(value.get()));
+        return query -> CompletableFuture.completedFuture(AdminJson.response(value.get()));
     }
 
     static <T> CompletionStage<HttpResponse> json(CompletionStage<T> value) {
-        return value.thenApply(JsonAnswer::of);
+        return value.thenApply(AdminJson::response);
     }
 
-    /** For what asks a file system. */
+    /** Computes a response off the event loop, because it accesses the file system. */
     private CompletionStage<HttpResponse> waiting(Supplier<Object> value) {
-        return disks.make(() -> JsonAnswer.of(value.get()));
+        return disks.make(() -> AdminJson.response(value.get()));
     }
 
     private static HttpResponse text(String line) {
         return HttpResponse.of(MediaType.PLAIN_TEXT_UTF_8, line + "\n");
     }
 
-    /** The value of a flag in a small JSON object; bodies of BookKeeper's tools have nothing else in them. */
+    /** Parses a JSON object with a single boolean field, which is all that BookKeeper's tools send. */
     private static boolean flag(String body, String name) {
         String dense = body.replaceAll("\\s", "");
         if (dense.equals("{\"%s\":true}".formatted(name))) {
@@ -182,20 +191,19 @@ final class StockApi implements HttpService, AutoCloseable {
 
     // ---- this bookie
 
-    private Map<String, Object> settings() {
-        return object(
-                "bookiePort", Integer.toString(bookie.address().port()),
-                "advertisedAddress", config.advertised(),
-                "journalDirectories", commas(config.layout().allJournals()),
-                "ledgerDirectories", commas(config.layout().allData()),
-                "metadataServiceUri", config.metadata().toString(),
-                "httpServerEnabled", "true",
-                "httpServerHost", config.admin().bind().host(),
-                "gcWaitTime", Long.toString(config.gc().every().toMillis()),
-                "nettyMaxFrameSizeBytes", Long.toString(config.frameSizeTaken().bytes()),
-                "zkTimeout", Long.toString(config.sessionTimeout().toMillis()),
-                "lostBookieRecoveryDelay",
-                        Long.toString(config.repair().lostAfter().toSeconds()));
+    private ServerConfig settings() {
+        return new ServerConfig(
+                Integer.toString(bookie.address().port()),
+                config.advertised(),
+                commas(config.layout().allJournals()),
+                commas(config.layout().allData()),
+                config.metadata().toString(),
+                "true",
+                config.admin().bind().host(),
+                Long.toString(config.gc().every().toMillis()),
+                Long.toString(config.frameSizeTaken().bytes()),
+                Long.toString(config.sessionTimeout().toMillis()),
+                Long.toString(config.repair().lostAfter().toSeconds()));
     }
 
     private static String commas(List<?> all) {
@@ -206,31 +214,13 @@ final class StockApi implements HttpService, AutoCloseable {
         return !bookie.whyReadOnly().isEmpty();
     }
 
-    private Map<String, Object> state() {
-        return object(
-                "running", bookie.serves(),
-                "readOnly", readOnly(),
-                "shuttingDown", !bookie.serves(),
-                "availableForHighPriorityWrites", bookie.serves());
+    private BookieState state() {
+        return new BookieState(bookie.serves(), readOnly(), !bookie.serves(), bookie.serves());
     }
 
-    private List<Object> collections() {
-        return List.of(object(
-                "forceCompacting", false,
-                "majorCompacting", false,
-                "minorCompacting", false,
-                "lastMajorCompactionTime", 0,
-                "lastMinorCompactionTime", 0,
-                "lastEntryLocationCompactionTime", 0,
-                "majorCompactionCounter", meters.sum("daybook.gc.seconds"),
-                "minorCompactionCounter", 0,
-                "entryLocationCompactionCounter", 0));
-    }
-
-    /** Asks the bookie as a client would, through its port and its loops to its disks. */
+    /** Sends this bookie a request as a client would, which exercises its port, its event loops and its disks. */
     private CompletionStage<HttpResponse> sanity() {
-        return json(
-                space(bookie.id()).handle((info, failure) -> object("passed", info != null, "readOnly", readOnly())));
+        return json(space(bookie.id()).handle((info, failure) -> new SanityResult(info != null, readOnly())));
     }
 
     private CompletableFuture<OperatorCommands> order(UnaryOperator<OperatorCommands> change) {
@@ -246,7 +236,7 @@ final class StockApi implements HttpService, AutoCloseable {
         return json(cluster.ask(there -> orders(there).read(bookie.id(), there.loop()))
                 .thenApply(orders -> {
                     String off = Boolean.toString(!orders.collectsGarbage());
-                    return object("isMajorGcSuspended", off, "isMinorGcSuspended", off);
+                    return new GcSuspension(off, off);
                 }));
     }
 
@@ -260,7 +250,7 @@ final class StockApi implements HttpService, AutoCloseable {
     private CompletionStage<HttpResponse> bookies(QueryParams query) {
         String type = query.get("type", "rw");
         if (!type.equals("rw") && !type.equals("ro")) {
-            throw new IllegalArgumentException("type is '%s' but must be rw or ro".formatted(type));
+            throw new IllegalArgumentException("type is '%s', but must be rw or ro".formatted(type));
         }
         boolean hosts = Boolean.parseBoolean(query.get("print_hostnames", "false"));
         return json(members().thenApply(members -> {
@@ -286,7 +276,7 @@ final class StockApi implements HttpService, AutoCloseable {
                         INFO_TIMEOUT));
     }
 
-    /** Of the bookies that answer. */
+    /** Reports the disk space of all registered bookies, omitting those that do not respond. */
     private CompletionStage<HttpResponse> spaces() {
         return json(members().thenCompose(members -> {
             List<BookieId> ids = new ArrayList<>(members.writable().keySet());
@@ -339,22 +329,14 @@ final class StockApi implements HttpService, AutoCloseable {
             int writable = members.writable().size();
             int readOnly = members.readOnly().size();
             int down = risks.of(CopyRisks.Kind.DOWN).size();
-            return object(
-                    "auditorElected",
+            return new ClusterInfo(
                     repairs.auditor() != null,
-                    "auditorId",
-                    repairs.auditor() == null ? "" : repairs.auditor().value(),
-                    "clusterUnderReplicated",
+                    Objects.toString(repairs.auditor(), ""),
                     repairs.marked() > 0 || !risks.isEmpty(),
-                    "ledgerReplicationEnabled",
                     repairs.on(),
-                    "totalBookiesCount",
                     writable + readOnly + down,
-                    "writableBookiesCount",
                     writable,
-                    "readonlyBookiesCount",
                     readOnly,
-                    "unavailableBookiesCount",
                     down);
         })));
     }
@@ -374,7 +356,7 @@ final class StockApi implements HttpService, AutoCloseable {
             if (found.isEmpty()) {
                 return Problem.of(HttpStatus.NOT_FOUND, "No under replicated ledgers found");
             }
-            return JsonAnswer.of(query.contains("printmissingreplica") ? found : found.keySet());
+            return AdminJson.response(query.contains("printmissingreplica") ? found : found.keySet());
         });
     }
 

@@ -1,7 +1,6 @@
 package io.daybook.admin.bookie;
 
-import static io.daybook.admin.bookie.BookieStatus.object;
-
+import io.daybook.admin.bookie.BookKeeperJson.DiskSpace;
 import io.daybook.bookie.disk.Layout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,7 +15,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The files and disks of a bookie as BookKeeper's API tells of them. Asks the file system, which may take a moment. */
+/** The endpoints of {@link StockApi} that describe a bookie's files and disks. All methods block on the file system. */
 final class StockFiles {
     private final Layout directories;
 
@@ -24,7 +23,7 @@ final class StockFiles {
         this.directories = directories;
     }
 
-    /** For each journal its oldest file: replay begins in it. */
+    /** Reports the oldest file of each journal, which is where a replay starts. */
     Map<String, Object> lastLogMark() {
         Map<String, Object> all = new LinkedHashMap<>();
         for (Path journal : directories.allJournals()) {
@@ -37,7 +36,11 @@ final class StockFiles {
         return all;
     }
 
-    /** @param type journal, entrylog or index; empty for all */
+    /**
+     * Lists file names.
+     *
+     * @param type {@code journal}, {@code entrylog} or {@code index}; empty for all three
+     */
     Map<String, Object> list(String type) {
         Map<String, Object> all = new LinkedHashMap<>();
         if (type.isEmpty() || type.equals("journal")) {
@@ -54,7 +57,7 @@ final class StockFiles {
         }
         if (all.isEmpty()) {
             throw new IllegalArgumentException(
-                    "file_type is '%s' but must be journal, entrylog or index".formatted(type));
+                    "file_type is '%s', but must be journal, entrylog or index".formatted(type));
         }
         return all;
     }
@@ -78,8 +81,8 @@ final class StockFiles {
         }
     }
 
-    /** Free and total bytes of the disks that hold entries, each counted once. */
-    Map<String, Object> space() {
+    /** Returns the free and total bytes of the storage disks. A disk with several directories counts once. */
+    DiskSpace space() {
         try {
             Set<FileStore> disks = new LinkedHashSet<>();
             for (Path data : directories.allData()) {
@@ -91,7 +94,7 @@ final class StockFiles {
                 free += disk.getUsableSpace();
                 total += disk.getTotalSpace();
             }
-            return object("freeSpace", free, "totalSpace", total);
+            return new DiskSpace(free, total);
         } catch (IOException unusable) {
             throw new UncheckedIOException(unusable);
         }

@@ -1,15 +1,14 @@
 package io.daybook.admin.bookie;
 
-import static io.daybook.admin.bookie.BookieStatus.object;
-
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.QueryParams;
-import io.daybook.admin.JsonAnswer;
+import io.daybook.admin.AdminJson;
+import io.daybook.admin.bookie.BookKeeperJson.EnsembleMember;
+import io.daybook.admin.bookie.BookKeeperJson.LedgerInfo;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
-import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Fragment;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerException;
@@ -28,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Ledgers as BookKeeper's API tells of them, but for their passwords. */
+/** The endpoints of {@link StockApi} that list and read ledgers. Unlike BookKeeper, they never reveal passwords. */
 final class StockLedgers {
     private static final int LEDGERS_PER_PAGE = 100;
     private static final int ENTRIES_PER_PAGE = 1000;
@@ -41,13 +40,13 @@ final class StockLedgers {
     }
 
     CompletionStage<HttpResponse> list(QueryParams query) {
-        boolean records = flag(query, "print_metadata") || flag(query, "decode_meta");
+        boolean withMetadata = flag(query, "print_metadata") || flag(query, "decode_meta");
         long page = number(query, "page", 0);
         return StockApi.json(cluster.ask(there -> {
             LedgerMetadataStore store = there.access().home().metadata();
             return store.list(there.loop()).thenCompose(ids -> {
                 long[] some = page == 0 ? ids : page(ids, page);
-                return records
+                return withMetadata
                         ? records(store, some, there.loop())
                         : there.loop().completed(names(some));
             });
@@ -67,92 +66,91 @@ final class StockLedgers {
         return all;
     }
 
-    /** One after the other: there may be very many. */
+    /** Reads the metadata of the ledgers one at a time, because there can be very many. Skips deleted ledgers. */
     private static CompletionStage<Map<String, @Nullable Object>> records(
             LedgerMetadataStore store, long[] ids, Loop loop) {
-        CompletionStage<Map<String, @Nullable Object>> all = loop.completed(new LinkedHashMap<>());
-        for (long id : ids) {
-            all = all.thenCompose(before -> store.read(new LedgerId(id), loop).thenApply(found -> {
-                if (found != null) { // else it was deleted meanwhile
-                    before.put(Long.toString(id), record(id, found.value()));
-                }
-                return before;
-            }));
-        }
-        return all;
+        Map<String, @Nullable Object> all = new LinkedHashMap<>();
+        return Async.forEach(
+                        loop,
+                        () -> Arrays.stream(ids).iterator(),
+                        1,
+                        (Long id) -> store.read(new LedgerId(id), loop).thenAccept(found -> {
+                            if (found != null) {
+                                all.put(Long.toString(id), toJson(id, found.value()));
+                            }
+                        }))
+                .thenApply(done -> all);
     }
 
     CompletionStage<HttpResponse> metadata(QueryParams query) {
         long id = number(query, "ledger_id", -1);
-        return StockApi.json(record(id).thenApply(record -> Map.of(Long.toString(id), record(id, record))));
+        return StockApi.json(readMetadata(id).thenApply(record -> Map.of(Long.toString(id), toJson(id, record))));
     }
 
-    private CompletableFuture<LedgerMetadata> record(long id) {
+    private CompletableFuture<LedgerMetadata> readMetadata(long id) {
         return cluster.ask(there -> there.access()
                 .home()
                 .metadata()
                 .read(new LedgerId(id), there.loop())
                 .thenApply(found -> {
                     if (found == null) {
-                        throw new LedgerException.NoSuchLedger("there is no ledger " + id);
+                        throw new LedgerException.NoSuchLedger("ledger %d does not exist".formatted(id));
                     }
                     return found.value();
                 }));
     }
 
-    private static Map<String, Object> record(long id, LedgerMetadata record) {
-        Map<String, Object> custom = new LinkedHashMap<>();
+    private static LedgerInfo toJson(long id, LedgerMetadata record) {
+        Map<String, String> custom = new LinkedHashMap<>();
         record.custom()
                 .forEach((key, value) -> custom.put(key, Base64.getEncoder().encodeToString(value)));
-        Map<String, Object> ensembles = new LinkedHashMap<>();
+        Map<Long, List<EnsembleMember>> ensembles = new LinkedHashMap<>();
         for (Fragment fragment : record.fragments()) {
             ensembles.put(
-                    Long.toString(fragment.firstEntry()),
+                    fragment.firstEntry(),
                     fragment.bookies().stream()
-                            .map((BookieId bookie) -> Map.of("id", bookie.value()))
+                            .map(bookie -> new EnsembleMember(bookie.value()))
                             .toList());
         }
-        return object(
-                "ledgerId", id,
-                "metadataFormatVersion", record.formatVersion(),
-                "ensembleSize", record.replication().ensemble(),
-                "writeQuorumSize", record.replication().writeQuorum(),
-                "ackQuorumSize", record.replication().ackQuorum(),
-                "state", record.state(),
-                "length", record.length(),
-                "lastEntryId", record.lastEntry(),
-                "ctime", record.createdMillis(),
-                "digestType", record.digestType() == DigestType.HMAC ? "MAC" : record.digestType(),
-                "password", "", // whoever has it can write
-                "customMetadata", custom,
-                "closed", record.closed(),
-                "ctoken", record.creationToken(),
-                "allEnsembles", ensembles);
+        return new LedgerInfo(
+                id,
+                record.formatVersion(),
+                record.replication().ensemble(),
+                record.replication().writeQuorum(),
+                record.replication().ackQuorum(),
+                record.state().name(),
+                record.length(),
+                record.lastEntry(),
+                record.createdMillis(),
+                record.digestType() == DigestType.HMAC
+                        ? "MAC"
+                        : record.digestType().name(),
+                "",
+                custom,
+                record.closed(),
+                record.creationToken(),
+                ensembles);
     }
 
-    /** Entries as text, up to a page of them, and no more than fit into memory. */
+    /** Returns entries as text. A response has at most one page of entries, and is limited in bytes. */
     CompletionStage<HttpResponse> read(QueryParams query) {
         long id = number(query, "ledger_id", -1);
         long page = number(query, "page", 0);
         long first = number(query, "start_entry_id", 0) + Math.max(0, page - 1) * ENTRIES_PER_PAGE;
         long last = number(query, "end_entry_id", Long.MAX_VALUE);
-        return record(id)
+        return readMetadata(id)
                 .thenCompose(record -> cluster.ask(there -> there.cluster().openLedgers())
                         .thenCompose(client -> client.open(
                                         new LedgerId(id), OpenOptions.DEFAULT.withPassword(record.password()))
                                 .thenCompose(reader ->
                                         entries(reader, first, last).whenComplete((read, failure) -> reader.close()))
-                                .whenComplete((read, failure) -> close(client))))
+                                .whenComplete((read, failure) -> client.close())))
                 .thenApply(entries -> {
                     if (page > 0) {
                         entries.put("Entries for page: ", Long.toString(page));
                     }
-                    return JsonAnswer.of(entries);
+                    return AdminJson.response(entries);
                 });
-    }
-
-    private static void close(LedgerClient client) {
-        client.close(); // on a thread of its own it returns at once
     }
 
     private static CompletionStage<Map<String, Object>> entries(LedgerReader reader, long first, long last) {
@@ -172,13 +170,17 @@ final class StockLedgers {
         });
     }
 
-    // ---- queries
+    // ---- query parameters
 
     private static boolean flag(QueryParams query, String name) {
         return Boolean.parseBoolean(query.get(name, "false"));
     }
 
-    /** @param otherwise if it is missing; −1 if it must not be */
+    /**
+     * Parses a non-negative number.
+     *
+     * @param defaultValue the result if the parameter is absent; -1 makes it required
+     */
     private static long number(QueryParams query, String name, long otherwise) {
         List<String> given = query.getAll(name);
         if (given.isEmpty() && otherwise >= 0) {
@@ -188,6 +190,6 @@ final class StockLedgers {
         if (text.matches("[0-9]{1,18}")) {
             return Long.parseLong(text);
         }
-        throw new IllegalArgumentException("%s is %s but must be a number from 0 on".formatted(name, text));
+        throw new IllegalArgumentException("%s is %s, but must be a non-negative integer".formatted(name, text));
     }
 }

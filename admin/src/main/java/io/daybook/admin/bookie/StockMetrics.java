@@ -10,19 +10,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The meters that BookKeeper's bookies have, too, under BookKeeper's names, so that its dashboards and alerts work: times in milliseconds, with quantiles of the last minute. Safe from any thread.
+ * Exports the metrics that BookKeeper also has under BookKeeper's names, so that its dashboards and alerts work.
+ * Durations are in milliseconds, and quantiles cover the last minute. Thread-safe.
  */
 final class StockMetrics {
     private static final double[] QUANTILES = {0.5, 0.75, 0.95, 0.99, 0.999, 0.9999, 1.0};
     private static final String REQUEST = "daybook.request.seconds";
 
     /**
-     * One name of BookKeeper.
+     * Maps a Daybook metric to a BookKeeper name.
      *
-     * @param stock its name
-     * @param type as Prometheus calls it
-     * @param ours the meters that it shows, added up
-     * @param tag value of one of their tags that counts; empty: all do
+     * @param bookKeeperName the exported name
+     * @param type the Prometheus metric type
+     * @param daybookName the metric whose series are summed
+     * @param tag a tag value that the series must have; empty to include all series
      */
     private record Alias(String stock, String type, String ours, String tag) {
         static Alias counter(String stock, String ours) {
@@ -42,7 +43,7 @@ final class StockMetrics {
         }
     }
 
-    /** Several lines of one name add up. */
+    /** Aliases with the same BookKeeper name are summed. */
     private static final List<Alias> ALIASES = List.of(
             Alias.counter("bookie_WRITE_BYTES", "daybook.received.bytes"),
             Alias.counter("bookie_READ_BYTES", "daybook.sent.bytes"),
@@ -80,17 +81,20 @@ final class StockMetrics {
             Alias.counter("replication_replication_worker_NUM_ENTRIES_WRITTEN", "daybook.repair.copied.entries"));
 
     private final LastMinute recent;
-    private List<Family> families = List.of(); // guarded by this
-    private int seriesKnown; // guarded by this; series only ever become more
+    // Guarded by this.
+    private List<Family> families = List.of();
+    // The number of series from which the families were built. Series are never removed, so an unchanged number means
+    // that the families are current. Guarded by this.
+    private int seriesKnown;
 
     StockMetrics(LastMinute recent) {
         this.recent = recent;
     }
 
-    /** All that stands under one name of BookKeeper: by their labels, the series that add up. */
+    /** One exported metric. For each combination of labels, {@code samples} has the series that are summed. */
     private record Family(String name, String type, Map<String, List<Metrics.Series>> samples) {}
 
-    /** Lines of Prometheus' text format. */
+    /** Renders all aliases in the Prometheus text format. */
     String text(boolean writable) {
         StringBuilder text = new StringBuilder("# TYPE bookie_SERVER_STATUS gauge\n");
         line(text, "bookie_SERVER_STATUS", "", writable ? "1" : "0");
@@ -138,7 +142,11 @@ final class StockMetrics {
         return List.copyOf(byName.values());
     }
 
-    /** @param place of the series among those of its name, of which each journal has one */
+    /**
+     * Returns BookKeeper's labels for a series.
+     *
+     * @param index the position among the series of the same metric; for a journal metric, this is the journal's index
+     */
     private static String labels(Alias alias, Metrics.Series series, int place) {
         String labels = tag(series, "journal").isEmpty() ? "" : "journalIndex=\"%s\"".formatted(place);
         if (!alias.type().equals("summary")) {
@@ -180,7 +188,7 @@ final class StockMetrics {
         line(text, name + "_sum", labels, millis(ever.sumNanos()));
     }
 
-    /** With three decimals. */
+    /** Converts nanoseconds to milliseconds with three decimal places. */
     private static String millis(long nanos) {
         return BigDecimal.valueOf((nanos + 500) / 1_000, 3).toPlainString();
     }

@@ -13,16 +13,20 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** How long the syncs of each journal took in each minute of the last hour, which tells since when a disk is slow. Safe from any thread. */
+/**
+ * Records the sync latency of each journal for every minute of the last hour. The health check uses it to determine how
+ * long a disk has been slow. Thread-safe.
+ */
 final class SyncHistory implements AutoCloseable {
     private static final String SYNCS = "daybook.journal.sync.seconds";
     private static final int MINUTES = 60;
 
     private final Meters meters;
-    private final Map<String, Line> journals = new LinkedHashMap<>(); // guarded by this
+    // Guarded by this.
+    private final Map<String, Line> journals = new LinkedHashMap<>();
     private final Future<?> clock;
 
-    /** Milliseconds, the newest last; 0 for a minute without syncs. */
+    /** The history of one journal in milliseconds, oldest first. A minute without syncs has the value 0. */
     private static final class Line {
         private final Deque<Double> p50 = new ArrayDeque<>();
         private final Deque<Double> p99 = new ArrayDeque<>();
@@ -33,20 +37,23 @@ final class SyncHistory implements AutoCloseable {
         }
     }
 
+    record Latencies(List<Double> p50Millis, List<Double> p99Millis) {}
+
     SyncHistory(Meters meters, Collection<Path> directories) {
         this.meters = meters;
         for (Path directory : directories) {
             String name = directory.toString();
-            if (meters.all(SYNCS, "journal", name).findAny().isPresent()) { // else its disk was dead at the start
+            if (meters.all(SYNCS, "journal", name).findAny().isPresent()) {
+                // A journal whose disk had already failed at startup has no metrics.
                 journals.put(name, new Line(distribution(name)));
             }
         }
         ScheduledExecutorService timers = CommonPools.workerGroup();
-        this.clock = timers.scheduleAtFixedRate(this::minute, 1, 1, TimeUnit.MINUTES);
+        this.clock = timers.scheduleAtFixedRate(this::recordMinute, 1, 1, TimeUnit.MINUTES);
     }
 
-    /** Notes the minute that ends now. */
-    synchronized void minute() {
+    /** Records the minute that has just ended. */
+    private synchronized void recordMinute() {
         journals.forEach((directory, line) -> {
             Distribution now = distribution(directory);
             Distribution minute = now.since(line.before);
@@ -56,12 +63,11 @@ final class SyncHistory implements AutoCloseable {
         });
     }
 
-    /** By directory {@code p50Millis} and {@code p99Millis}, each a list of minutes. */
-    synchronized Map<String, Object> get() {
-        Map<String, Object> all = new LinkedHashMap<>();
-        journals.forEach((directory, line) -> all.put(
-                directory,
-                BookieStatus.object("p50Millis", List.copyOf(line.p50), "p99Millis", List.copyOf(line.p99))));
+    /** Returns the history of each journal, by directory. */
+    synchronized Map<String, Latencies> get() {
+        Map<String, Latencies> all = new LinkedHashMap<>();
+        journals.forEach(
+                (directory, line) -> all.put(directory, new Latencies(List.copyOf(line.p50), List.copyOf(line.p99))));
         return all;
     }
 
@@ -74,7 +80,7 @@ final class SyncHistory implements AutoCloseable {
         return meters.all(SYNCS, "journal", directory)
                 .findFirst()
                 .map(series -> series.distribution())
-                .orElseThrow(() -> new IllegalStateException("journal " + directory + " has no meters"));
+                .orElseThrow(() -> new IllegalStateException("journal " + directory + " has no metrics"));
     }
 
     private static void add(Deque<Double> minutes, long nanos) {

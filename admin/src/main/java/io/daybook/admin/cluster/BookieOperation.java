@@ -1,5 +1,6 @@
 package io.daybook.admin.cluster;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
@@ -10,82 +11,77 @@ import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.ledger.metadata.identity.OperatorCommands;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 
 /**
- * What a bookie was told to do and still does.
+ * An operator command that is still in effect on a bookie, such as a maintenance window.
  *
- * @param bookie which one
- * @param kind what it is
- * @param untilMillis when it ends by itself, ms since the epoch; 0 if it does not
+ * @param bookie the affected bookie
+ * @param kind the type of the operation
+ * @param untilMillis when the operation expires, in epoch milliseconds; 0 if it does not expire
  */
 public record BookieOperation(BookieId bookie, Kind kind, long untilMillis) {
 
-    /** What bookies can be told. */
+    /** The types of operations. */
     public enum Kind {
         READ_ONLY("read-only", "bookie readonly %s --off"),
         MAINTENANCE("maintenance", "bookie maintenance %s --end"),
         NO_COLLECTION("no garbage collection", "bookie gc %s --resume"),
         REJOIN("rejoins without lost data", "bookie rejoin %s --off");
 
-        private final String words;
-        private final String undo;
+        private final String label;
+        private final String undoCommand;
 
-        Kind(String words, String undo) {
-            this.words = words;
-            this.undo = undo;
+        Kind(String label, String undoCommand) {
+            this.label = label;
+            this.undoCommand = undoCommand;
         }
 
-        /** For people. */
+        /** Returns the name of this type in the output of the CLI and the admin API. */
         public String words() {
-            return words;
+            return label;
         }
     }
 
-    /** The command that undoes it, without {@code daybook} before it. */
+    /** Returns the command that undoes this operation, without the leading {@code daybook}. */
     public String undoneBy() {
-        return kind.undo.formatted(bookie);
+        return kind.undoCommand.formatted(bookie);
     }
 
-    /** All of a cluster's, in the order of the bookies' ids; fails if they cannot be read. */
+    /** Reads the operations of all bookies from the metadata store, sorted by bookie. May be called from any thread. */
     public static Promise<List<BookieOperation>> read(MetaStore store, ClusterLayout cluster, Loop loop) {
-        OperatorCommandStore orders = new OperatorCommandStore(store, cluster);
-        Promise<List<BookieOperation>> read = loop.promise();
-        loop.run(() -> read.follow(orders.bookies(loop).thenCompose(bookies -> {
-            CompletionStage<List<BookieOperation>> all = loop.completed(new ArrayList<>());
-            for (BookieId bookie : bookies) {
-                all = all.thenCompose(before -> orders.read(bookie, loop)
-                        .thenCompose(told -> of(bookie, told, store, cluster, loop))
-                        .thenApply(more -> {
-                            before.addAll(more);
-                            return before;
-                        }));
-            }
-            return all;
-        })));
-        return read;
+        OperatorCommandStore commandStore = new OperatorCommandStore(store, cluster);
+        return Async.on(loop, () -> commandStore.bookies(loop))
+                .thenCompose(bookies -> Async.map(
+                        loop,
+                        bookies,
+                        1,
+                        bookie -> commandStore
+                                .read(bookie, loop)
+                                .thenCompose(commands -> inEffect(bookie, commands, store, cluster, loop))))
+                .thenApply(perBookie -> perBookie.stream().flatMap(List::stream).toList());
     }
 
-    private static CompletionStage<List<BookieOperation>> of(
-            BookieId bookie, OperatorCommands told, MetaStore store, ClusterLayout cluster, Loop loop) {
-        List<BookieOperation> found = new ArrayList<>();
-        if (told.readOnly()) {
-            found.add(new BookieOperation(bookie, Kind.READ_ONLY, 0));
+    private static Promise<List<BookieOperation>> inEffect(
+            BookieId bookie, OperatorCommands commands, MetaStore store, ClusterLayout cluster, Loop loop) {
+        List<BookieOperation> operations = new ArrayList<>();
+        if (commands.readOnly()) {
+            operations.add(new BookieOperation(bookie, Kind.READ_ONLY, 0));
         }
-        if (told.maintenanceUntilMillis() > loop.clock().millis()) {
-            found.add(new BookieOperation(bookie, Kind.MAINTENANCE, told.maintenanceUntilMillis()));
+        if (commands.maintenanceUntilMillis() > loop.clock().millis()) {
+            operations.add(new BookieOperation(bookie, Kind.MAINTENANCE, commands.maintenanceUntilMillis()));
         }
-        if (!told.collectsGarbage()) {
-            found.add(new BookieOperation(bookie, Kind.NO_COLLECTION, 0));
+        if (!commands.collectsGarbage()) {
+            operations.add(new BookieOperation(bookie, Kind.NO_COLLECTION, 0));
         }
-        if (told.rejoinRevision().isEmpty()) {
-            return loop.completed(found);
+        if (commands.rejoinRevision().isEmpty()) {
+            return loop.completed(operations);
         }
         return store.getLinearizable(BookieIdentity.path(cluster, bookie), loop).thenApply(node -> {
-            if (node != null && BookieIdentity.decode(node.data()).revision().equals(told.rejoinRevision())) {
-                found.add(new BookieOperation(bookie, Kind.REJOIN, 0)); // it has not started since
+            // A start changes the revision of the identity, so the same revision means that the rejoin is pending.
+            if (node != null && BookieIdentity.decode(node.data()).revision().equals(commands.rejoinRevision())) {
+                operations.add(new BookieOperation(bookie, Kind.REJOIN, 0));
             }
-            return found;
+            return operations;
         });
     }
 }

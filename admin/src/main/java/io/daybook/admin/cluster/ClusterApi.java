@@ -9,8 +9,9 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.admin.JsonAnswer;
+import io.daybook.admin.AdminJson;
 import io.daybook.admin.Problem;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
@@ -28,232 +29,212 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers questions about the whole cluster, below {@code /api/v2/}: the same from every bookie and proxy. It only reads.
+ * The read-only HTTP API for the whole cluster, below {@code /api/v2/}. Every bookie and proxy serves the same API.
  *
- * <p>Safe from any thread; what it knows belongs to its loop.
+ * <p>Thread safety: may be called from any thread. Its state is confined to its loop.
  */
 public final class ClusterApi implements HttpService, AutoCloseable {
-    private static final Duration REPORT_MAX = Duration.ofSeconds(2);
-    private static final int REPORT_BYTES_MAX = 1 << 20;
-    private static final int LEDGERS_MAX = 200;
-    private static final int LEDGERS_DEFAULT = 50;
-
-    private static final String LEDGERS = "ledgers/";
-    private static final String LEDGER = LEDGERS + "{ledger}";
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+    private static final int STATUS_BYTES_MAX = 1 << 20;
+    private static final int PAGE_SIZE_MAX = 200;
+    private static final int PAGE_SIZE_DEFAULT = 50;
+    private static final String LEDGER_PREFIX = "ledgers/";
+    private static final String LEDGER_ROUTE = LEDGER_PREFIX + "{ledger}";
 
     private final Loop loop;
-    private final Runnable end;
-    private final boolean streams;
+    private final Runnable closeLoop;
+    private final boolean servesStreams;
     private final @Nullable String clusterId;
     private final ClusterView view;
     private final LedgerPages ledgers;
-    private final LedgersLeft left;
-    private final Beginnings beginnings = new Beginnings();
-    private final Countdown repairs = new Countdown();
+    private final DrainProgress drains;
+    private final FirstSeenTimes firstSeen = new FirstSeenTimes();
     private final EventFeed feed;
-    private final Map<String, Function<ServiceRequestContext, HttpResponse>> paths =
-            new TreeMap<>(); // below the prefix
 
-    private @Nullable ClusterState shown; // what the parts were made of
-    private SortedMap<String, byte[]> parts = new TreeMap<>();
+    /** The request handlers, by path relative to {@code /api/v2/}. */
+    private final Map<String, Function<ServiceRequestContext, HttpResponse>> routes = new TreeMap<>();
 
-    ClusterApi(MetaStore store, ClusterLayout cluster, boolean streams, Function<HostPort, CompletableFuture<byte[]>> fetchStatus, Loop loop, Runnable end) {
-        this.streams = streams;
+    /** The JSON that was rendered from {@link #renderedState}, by the name of its path and event. */
+    private final SortedMap<String, byte[]> parts = new TreeMap<>();
+
+    private @Nullable ClusterState renderedState;
+    private WorkProgress repairProgress = WorkProgress.NONE;
+
+    ClusterApi(
+            MetaStore store,
+            ClusterLayout cluster,
+            boolean servesStreams,
+            Function<HostPort, CompletableFuture<byte[]>> fetchStatus,
+            Loop loop,
+            Runnable closeLoop) {
+        this.servesStreams = servesStreams;
         this.loop = loop;
-        this.end = end;
+        this.closeLoop = closeLoop;
         this.clusterId = cluster.instanceId();
-        this.view = new ClusterView(store, cluster, new BookieReports(port -> fetchStatus.apply(port).thenApply(ClusterApi::parse), loop), loop);
+        this.view = new ClusterView(store, cluster, new BookiePoller(fetchStatus, loop), loop);
         this.ledgers = new LedgerPages(store, cluster, loop);
-        this.left = new LedgersLeft(
+        this.drains = new DrainProgress(
                 new LedgersByBookie(new LedgerMetadataStore(store, cluster, new SecureEntropy()), loop), loop);
-        this.feed = new EventFeed(this::parts, loop);
+        this.feed = new EventFeed(this::currentParts, loop);
         for (String part : List.of("overview", "bookies", "repair", "operations")) {
-            paths.put(part, context -> onLoop(() -> parts().thenApply(all -> json(all, part))));
+            routes.put(part, context -> respondOnLoop(() -> currentParts().thenApply(all -> json(all, part))));
         }
-        paths.put("ledgers", this::ledgers);
-        paths.put(LEDGER, this::ledger);
-        paths.put("events", this::events);
+        routes.put("ledgers", this::listLedgers);
+        routes.put(LEDGER_ROUTE, this::getLedger);
+        routes.put("events", this::subscribe);
     }
 
     /**
-     * For the cluster in {@code store}, which stays the caller's. Reads nothing until it is asked something. It has a thread of its own, so that a bug here ends no server.
+     * Creates the API, which reads nothing until the first request. It runs on its own thread, so that a bug in it cannot
+     * stop the bookie or proxy.
      *
-     * @param streams whether the same server answers for streams: then the console has pages for them
+     * @param store the cluster's metadata store, which the caller still has to close
+     * @param servesStreams whether the same server has the stream API; the console then shows its stream pages
      */
-    public static ClusterApi open(SameClusterStore store, boolean streams) {
+    public static ClusterApi open(SameClusterStore store, boolean servesStreams) {
         ThreadLoop thread = ThreadLoop.start("db-console", SystemClock.INSTANCE);
-        return new ClusterApi(store, store.cluster(), streams, ClusterApi::report, thread, thread::close);
+        return new ClusterApi(store, store.cluster(), servesStreams, ClusterApi::fetchStatus, thread, thread::close);
     }
 
     @Override
     public HttpResponse serve(ServiceRequestContext context, HttpRequest request) {
         String path = path(context);
         if (request.method() != HttpMethod.GET && request.method() != HttpMethod.HEAD) {
-            return Problem.of(HttpStatus.METHOD_NOT_ALLOWED, "this path only answers GET");
+            return Problem.of(HttpStatus.METHOD_NOT_ALLOWED, "this path only supports GET");
         }
-        Function<ServiceRequestContext, HttpResponse> answer = paths.get(path.startsWith(LEDGERS) ? LEDGER : path);
-        return answer != null
-                ? answer.apply(context)
+        var handler = routes.get(path.startsWith(LEDGER_PREFIX) ? LEDGER_ROUTE : path);
+        return handler != null
+                ? handler.apply(context)
                 : Problem.of(
                         HttpStatus.NOT_FOUND,
-                        "there is nothing at %s; /api/v2/openapi.json says what there is".formatted(context.path()));
+                        "unknown path %s; /api/v2/openapi.json lists the paths of this API".formatted(context.path()));
     }
 
     private static String path(ServiceRequestContext context) {
         return context.mappedPath().replaceFirst("^/", "");
     }
 
-    /** All that is answered, as the description names it. */
+    /** Returns all routes in the notation of openapi.json, relative to {@code /api/v2/}. */
     List<String> paths() {
-        return List.copyOf(paths.keySet());
+        return List.copyOf(routes.keySet());
     }
 
-    // ---- the cluster
-
-    /** All that events tell, as JSON by the name of the path that answers the same. Bytes that stand for the same text are the same array. */
-    private Promise<SortedMap<String, byte[]>> parts() {
+    /** Returns {@link #parts} after updating it to the latest snapshot. Each snapshot is rendered only once. */
+    private Promise<SortedMap<String, byte[]>> currentParts() {
         return view.state().thenApply(state -> {
-            if (state != shown) {
-                shown = state;
-                parts = made(state);
+            if (state != renderedState) {
+                renderedState = state;
+                render(state);
             }
             return parts;
         });
     }
 
-    private SortedMap<String, byte[]> made(ClusterState state) {
-        List<Finding> findings = ClusterHealth.of(state);
-        ClusterRecords records = state.records();
-        if (records != null) {
-            repairs.at(records.repairs().ledgers(), state.timeMillis());
+    private void render(ClusterState state) {
+        List<Finding> findings = firstSeen.update(ClusterHealth.of(state), state.timeMillis());
+        ClusterMetadata metadata = state.metadata();
+        if (metadata != null) {
+            repairProgress = repairProgress.update(metadata.repairs().marked(), state.timeMillis());
         }
-        SortedMap<String, byte[]> made = new TreeMap<>();
-        put(
-                made,
-                "overview",
-                ClusterFields.overview(
-                        state, findings, beginnings.of(findings, state.timeMillis()), clusterId, streams));
-        put(made, "bookies", ClusterFields.bookies(state));
-        put(made, "repair", ClusterFields.repair(state, repairs));
-        put(
-                made,
-                "operations",
-                ClusterFields.operations(state, records == null ? Map.of() : left.of(records.operations())));
-        return made;
+        updatePart("overview", ClusterResponses.overview(state, findings, clusterId, servesStreams));
+        updatePart("bookies", ClusterResponses.bookies(state));
+        updatePart("repair", ClusterResponses.repair(state, repairProgress));
+        updatePart("operations", ClusterResponses.operations(state, drains.of(state.operations())));
     }
 
-    private void put(SortedMap<String, byte[]> made, String name, Map<String, Object> fields) {
-        byte[] now = JsonAnswer.line(fields);
-        byte[] before = parts.get(name);
-        made.put(name, before != null && Arrays.equals(before, now) ? before : now);
+    /** Keeps the previous array if the JSON is unchanged, because {@link EventFeed} detects changes by reference. */
+    private void updatePart(String name, Object response) {
+        parts.merge(name, AdminJson.compact(response), (old, json) -> Arrays.equals(old, json) ? old : json);
     }
 
     private static HttpResponse json(SortedMap<String, byte[]> parts, String part) {
         return HttpResponse.of(HttpStatus.OK, MediaType.JSON, HttpData.wrap(parts.getOrDefault(part, new byte[0])));
     }
 
-    private HttpResponse events(ServiceRequestContext context) {
+    private HttpResponse subscribe(ServiceRequestContext context) {
         if (context.method() == HttpMethod.HEAD) {
             return HttpResponse.of(HttpStatus.OK, MediaType.EVENT_STREAM, "");
         }
         context.clearRequestTimeout();
-        return onLoop(() -> {
-            HttpResponse joined = feed.join();
-            return loop.completed(
-                    joined != null
-                            ? joined
-                            : Problem.of(
-                                    HttpStatus.SERVICE_UNAVAILABLE,
-                                    "too many pages follow this server; close some, or open the console of another one"));
-        });
+        String full =
+                "too many consoles are connected to this server; close some, or use the console of another server";
+        return respondOnLoop(() -> loop.completed(Objects.requireNonNullElseGet(
+                feed.subscribe(), () -> Problem.of(HttpStatus.SERVICE_UNAVAILABLE, full))));
     }
 
-    // ---- ledgers
-
-    private HttpResponse ledgers(ServiceRequestContext context) {
-        long before = number(context, "before", Long.MAX_VALUE, Long.MAX_VALUE);
-        int limit = (int) number(context, "limit", LEDGERS_DEFAULT, LEDGERS_MAX);
-        return onLoop(() -> ledgers.page(before, limit).thenApply(JsonAnswer::of));
+    private HttpResponse listLedgers(ServiceRequestContext context) {
+        long before = positiveParameter(context, "before", Long.MAX_VALUE, Long.MAX_VALUE);
+        int limit = (int) positiveParameter(context, "limit", PAGE_SIZE_DEFAULT, PAGE_SIZE_MAX);
+        return respondOnLoop(() -> ledgers.page(before, limit).thenApply(AdminJson::response));
     }
 
-    private HttpResponse ledger(ServiceRequestContext context) {
-        String word = path(context).substring(LEDGERS.length());
+    private HttpResponse getLedger(ServiceRequestContext context) {
+        String text = path(context).substring(LEDGER_PREFIX.length());
         LedgerId id;
         try {
-            id = new LedgerId(Long.parseLong(word));
-        } catch (IllegalArgumentException none) {
-            return Problem.of(HttpStatus.BAD_REQUEST, "'%s' is no ledger; their ids are whole numbers".formatted(word));
+            id = new LedgerId(Long.parseLong(text));
+        } catch (IllegalArgumentException invalid) {
+            return Problem.of(
+                    HttpStatus.BAD_REQUEST, "'%s' is not a ledger id; ids are non-negative integers".formatted(text));
         }
-        return onLoop(() -> ledgers.ledger(id)
-                .thenApply(found -> found == null
+        return respondOnLoop(() -> ledgers.details(id)
+                .thenApply(details -> details == null
                         ? Problem.of(
-                                HttpStatus.NOT_FOUND, "there is no ledger %s; it may have been deleted".formatted(id))
-                        : JsonAnswer.of(found)));
+                                HttpStatus.NOT_FOUND,
+                                "ledger %s does not exist; it may have been deleted".formatted(id))
+                        : AdminJson.response(details)));
     }
 
-    private static long number(ServiceRequestContext context, String name, long otherwise, long max) {
+    private static long positiveParameter(ServiceRequestContext context, String name, long defaultValue, long max) {
         String text = context.queryParam(name);
         if (text == null) {
-            return otherwise;
+            return defaultValue;
         }
         try {
             long number = Long.parseLong(text);
             if (number >= 1 && number <= max) {
                 return number;
             }
-        } catch (NumberFormatException none) {
-            // reported below
+        } catch (NumberFormatException invalid) {
+            // Reported below, like a number that is out of range.
         }
-        throw new IllegalArgumentException("%s is '%s', not a whole number from 1 to %d".formatted(name, text, max));
+        throw new IllegalArgumentException(
+                "%s is '%s', but must be an integer from 1 to %d".formatted(name, text, max));
     }
 
-    // ---- how it is asked, and asks
-
-    private HttpResponse onLoop(Supplier<Promise<HttpResponse>> question) {
-        Promise<HttpResponse> answer = loop.promise();
-        loop.run(() -> answer.begin(() -> answer.follow(question.get())));
-        return HttpResponse.of(answer.exceptionally(Problem::of));
+    private HttpResponse respondOnLoop(Supplier<Promise<HttpResponse>> handler) {
+        return HttpResponse.of(Async.on(loop, handler).exceptionally(Problem::of));
     }
 
-    private static CompletableFuture<byte[]> report(HostPort port) {
-        return WebClient.builder("http://" + port)
-                .responseTimeout(REPORT_MAX)
-                .maxResponseLength(REPORT_BYTES_MAX)
+    private static CompletableFuture<byte[]> fetchStatus(HostPort adminPort) {
+        return WebClient.builder("http://" + adminPort)
+                .responseTimeout(STATUS_TIMEOUT)
+                .maxResponseLength(STATUS_BYTES_MAX)
                 .build()
                 .get("/api/v2/bookie")
                 .aggregate()
-                .thenApply(answer -> {
-                    if (!answer.status().equals(HttpStatus.OK)) {
-                        throw new CompletionException(new IOException("it says " + answer.status()));
-                    }
-                    return answer.content().array();
-                });
+                .thenCompose(response -> response.status().equals(HttpStatus.OK)
+                        ? CompletableFuture.completedFuture(response.content().array())
+                        : CompletableFuture.failedFuture(
+                                new IOException("the bookie responded with " + response.status())));
     }
 
-    private static Map<String, Object> parse(byte[] json) {
-        try {
-            return JsonTree.read(json);
-        } catch (IOException malformed) {
-            throw new CompletionException(malformed);
-        }
-    }
-
-    /** Ends what is followed; requests that come later fail. */
+    /** Ends all event streams and stops the loop. Later requests fail. */
     @Override
     public void close() {
         loop.run(() -> {
             feed.close();
             view.close();
         });
-        end.run();
+        closeLoop.run();
     }
 }

@@ -1,11 +1,14 @@
 package io.daybook.admin.cluster;
 
-import io.daybook.admin.cluster.BookieFacts.State;
+import static io.daybook.admin.cluster.Finding.Severity.CRITICAL;
+import static io.daybook.admin.cluster.Finding.Severity.NOTE;
+import static io.daybook.admin.cluster.Finding.Severity.WARNING;
+
 import io.daybook.admin.cluster.BookieOperation.Kind;
-import io.daybook.admin.cluster.BookieReport.DiskRoom;
-import io.daybook.admin.cluster.Finding.Severity;
-import io.daybook.admin.cluster.SlowDisks.Measure;
-import io.daybook.admin.cluster.SlowDisks.Slow;
+import io.daybook.admin.cluster.BookieReport.DirectoryUsage;
+import io.daybook.admin.cluster.BookieSummary.State;
+import io.daybook.bookie.repair.RepairStatus;
+import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.repair.CopyRisks;
@@ -17,11 +20,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
-/** Says what is wrong with a cluster, which bookie and disk it is about, and what to do. */
+/**
+ * The cluster's health check. Derives {@link Finding}s from a snapshot: what is wrong, on which bookie and disk, and
+ * what the operator should do. The console turns the words "bookie ID" in a finding's sentence into a link.
+ */
 final class ClusterHealth {
-    private static final int COPIES = 3; // of each entry, unless somebody chose otherwise
-    private static final int FREE_PERCENT_MIN = 10; // below it there is little time left to act
+    /** The number of writable bookies that a ledger with the default replication needs. */
+    private static final int DEFAULT_ENSEMBLE_SIZE = 3;
+
+    /** A disk with less free space than this leaves the operator little time to react. */
+    private static final int FREE_PERCENT_MIN = 10;
 
     private final ClusterState state;
     private final List<Finding> findings = new ArrayList<>();
@@ -30,303 +40,216 @@ final class ClusterHealth {
         this.state = state;
     }
 
-    /** What is to be said of {@code state}, the worst first. */
+    /** Returns all findings, most severe first. Findings of equal severity are in the order of the checks. */
     static List<Finding> of(ClusterState state) {
         ClusterHealth health = new ClusterHealth(state);
-        health.cluster();
-        health.restoredMetadata();
-        health.slowDisks();
-        state.bookies().forEach(health::bookie);
-        health.unseen();
-        health.suspects();
-        health.repairs();
-        health.findings.sort(Comparator.comparing(Finding::severity)); // keeps the order of equal ones
-        return List.copyOf(health.findings);
+        ClusterMetadata metadata = state.metadata();
+        health.checkAvailability();
+        if (metadata != null) {
+            health.checkRestore(metadata.restoreReports());
+        }
+        health.checkSlowDisks();
+        state.bookies().forEach(health::checkBookie);
+        health.checkLocalAdminPorts();
+        if (metadata != null) {
+            metadata.risks().bookies().forEach(health::checkRisk);
+            health.checkRepairs(metadata.repairs());
+        }
+        return health.findings.stream()
+                .sorted(Comparator.comparing(Finding::severity))
+                .toList();
     }
 
-    private void cluster() {
-        if (!state.current()) {
-            add(
-                    Severity.CRITICAL,
-                    "metadata-away",
-                    "The metadata store does not answer: no ledger can be made or closed, and what follows may be old.",
-                    "Check the ZooKeeper servers.");
-            return;
-        }
+    private void checkAvailability() {
         long writable = state.count(State.WRITABLE);
-        if (writable < COPIES && !state.bookies().isEmpty()) {
-            add(
-                    Severity.CRITICAL,
-                    "few-writable",
-                    "%s new entries, but new ledgers with %d copies need %d bookies."
-                            .formatted(
-                                    writable == 0
-                                            ? "No bookie takes"
-                                            : writable == 1 ? "Only one bookie takes" : "Only two bookies take",
-                                    COPIES,
-                                    COPIES),
-                    "Start more bookies, or free space on those that are read-only.");
+        if (!state.current()) {
+            String sentence =
+                    "The metadata store is not responding. Ledgers cannot be created or closed, and this page may be out of date.";
+            findings.add(
+                    Finding.of(CRITICAL, "metadata-away", sentence).withAdvice("Check the ZooKeeper servers.", ""));
+        } else if (writable < DEFAULT_ENSEMBLE_SIZE && !state.bookies().isEmpty()) {
+            String subject =
+                    writable == 0 ? "No bookie is" : writable == 1 ? "Only one bookie is" : "Only two bookies are";
+            String sentence = "%s writable, but new ledgers with the default replication need %d."
+                    .formatted(subject, DEFAULT_ENSEMBLE_SIZE);
+            findings.add(Finding.of(CRITICAL, "few-writable", sentence)
+                    .withAdvice("Start more bookies, or free disk space on the read-only ones.", ""));
         }
     }
 
-    private void restoredMetadata() {
-        ClusterRecords records = state.records();
-        List<Versioned<RestoreReport>> reports = records == null ? null : records.restoreReports();
+    private void checkRestore(@Nullable List<Versioned<RestoreReport>> reports) {
         if (reports != null) {
-            long copies =
-                    reports.stream().mapToLong(report -> report.value().count()).sum();
-            findings.add(new Finding(
-                    Severity.CRITICAL,
-                    "metadata-restored",
-                    "",
-                    "",
-                    "The metadata was restored from a backup, so garbage collection is stopped. Ledger copies that it does not account for: %d."
-                            .formatted(copies),
-                    "Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:",
-                    "daybook cluster restore-report",
-                    0));
+            String sentence =
+                    "The metadata was restored from a backup, so garbage collection is stopped. Ledger copies that the metadata does not account for: %d."
+                            .formatted(reports.stream()
+                                    .mapToLong(report -> report.value().count())
+                                    .sum());
+            String advice = "Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
+            findings.add(Finding.of(CRITICAL, "metadata-restored", sentence)
+                    .withAdvice(advice, "daybook cluster restore-report"));
         }
     }
 
-    // ---- each bookie
-
-    private void bookie(BookieFacts bookie) {
-        String id = bookie.id().value();
-        if (bookie.state() == State.DOWN) {
-            down(bookie, id);
-            return;
-        }
+    private void checkBookie(BookieSummary bookie) {
+        BookieId id = bookie.id();
         BookieReport report = bookie.report();
-        if (bookie.state() == State.READ_ONLY) {
-            readOnly(id, told(bookie, Kind.READ_ONLY), report == null ? List.of() : report.readOnlyReasons());
+        if (bookie.state() == State.DOWN) {
+            findings.add(down(bookie).withLocation(id, ""));
+        } else if (bookie.state() == State.READ_ONLY) {
+            findings.add(readOnly(id, report == null ? List.of() : report.readOnlyReasons())
+                    .withLocation(id, ""));
         }
-        if (!bookie.answer().silence().isEmpty() && !bookie.reportsAtHome()) {
-            findings.add(new Finding(
-                    Severity.WARNING,
-                    "silent",
-                    id,
-                    "",
-                    "Bookie %s is registered, but its admin port %s does not answer.".formatted(id, bookie.adminPort()),
-                    "See whether its process hangs, or a firewall stands between: %s."
-                            .formatted(bookie.answer().silence()),
-                    "",
-                    bookie.answer().silentSinceMillis()));
+        String error = bookie.poll().error();
+        if (error != null && !bookie.adminPortIsLocalOnly()) {
+            String sentence = "Bookie %s is registered, but its admin port %s is not responding."
+                    .formatted(id, bookie.adminPort());
+            findings.add(Finding.of(WARNING, "silent", sentence)
+                    .withLocation(id, "")
+                    .withAdvice("Check whether the process hangs or a firewall blocks the port. Error: " + error, "")
+                    .withSince(bookie.poll().failingSinceMillis(), false));
         }
         if (report != null) {
-            report.disks().forEach(disk -> disk(id, disk));
+            report.directories().forEach(directory -> checkDirectory(id, directory));
         }
     }
 
-    private void readOnly(String id, boolean told, List<String> reasons) {
-        findings.add(
-                told
-                        ? new Finding(
-                                Severity.NOTE,
-                                "read-only",
-                                id,
-                                "",
-                                "Bookie %s takes no new entries, as it was told.".formatted(id),
-                                "To end that:",
-                                "daybook bookie readonly %s --off".formatted(id),
-                                0)
-                        : new Finding(
-                                Severity.WARNING,
-                                "read-only",
-                                id,
-                                "",
-                                "Bookie %s takes no new entries%s."
-                                        .formatted(id, reasons.isEmpty() ? "" : ": " + String.join("; ", reasons)),
-                                "",
-                                "",
-                                0));
+    private Finding readOnly(BookieId id, List<String> reasons) {
+        if (hasOperation(id, Kind.READ_ONLY)) {
+            return Finding.of(NOTE, "read-only", "Bookie %s was set to read-only by an operator.".formatted(id))
+                    .withAdvice("To make it writable again:", "daybook bookie readonly %s --off".formatted(id));
+        }
+        String detail = reasons.isEmpty() ? "" : ": " + String.join("; ", reasons);
+        return Finding.of(WARNING, "read-only", "Bookie %s is read-only%s.".formatted(id, detail));
     }
 
-    private void down(BookieFacts bookie, String id) {
-        if (told(bookie, Kind.MAINTENANCE)) {
-            findings.add(new Finding(
-                    Severity.NOTE,
-                    "maintenance",
-                    id,
-                    "",
-                    "Bookie %s is away for maintenance.".formatted(id),
-                    "",
-                    "",
-                    0));
-            return;
+    private Finding down(BookieSummary bookie) {
+        BookieId id = bookie.id();
+        if (hasOperation(id, Kind.MAINTENANCE)) {
+            return Finding.of(NOTE, "maintenance", "Bookie %s is down for maintenance.".formatted(id));
         }
-        findings.add(new Finding(
-                Severity.WARNING,
-                "down",
-                id,
-                "",
-                "Bookie %s is down%s.".formatted(id, bookie.address() == null ? "" : "; it was at " + bookie.address()),
-                "Start it again. If its disks are lost:",
-                "daybook bookie replace " + id,
-                0));
+        String detail = bookie.address() == null ? "" : "; its last address was " + bookie.address();
+        return Finding.of(WARNING, "down", "Bookie %s is down%s.".formatted(id, detail))
+                .withAdvice("Restart it. If its disks are lost, run:", "daybook bookie replace " + id);
     }
 
-    private void disk(String id, DiskRoom disk) {
-        if (disk.failed()) {
-            findings.add(new Finding(
-                    Severity.WARNING,
-                    "dead-disk",
-                    id,
-                    disk.directory(),
-                    "Bookie %s goes on without %s, whose disk has failed.".formatted(id, disk.directory()),
-                    "Mount an empty disk in its place, or take the directory out of the configuration. Then, on that machine:",
-                    "daybook bookie start --config bookie.yaml --set bookie.accept-data-loss=true",
-                    0));
-            return;
-        }
-        long percent = disk.totalBytes() > 0 ? 100 * disk.freeBytes() / disk.totalBytes() : 100;
-        if (percent < FREE_PERCENT_MIN) {
-            findings.add(new Finding(
-                    Severity.WARNING,
-                    "full-disk",
-                    id,
-                    disk.directory(),
-                    "The disk of %s on bookie %s is nearly full: %d %% are free."
-                            .formatted(disk.directory(), id, percent),
-                    "Add a directory or a bookie, or shorten the retention of streams.",
-                    "",
-                    0));
+    private void checkDirectory(BookieId id, DirectoryUsage directory) {
+        String path = directory.path();
+        long freePercent = directory.totalBytes() > 0 ? 100 * directory.freeBytes() / directory.totalBytes() : 100;
+        if (directory.failed()) {
+            String sentence = "The disk of %s has failed, and bookie %s continues without it.".formatted(path, id);
+            findings.add(Finding.of(WARNING, "dead-disk", sentence)
+                    .withLocation(id, path)
+                    .withAdvice(
+                            "Mount an empty disk in its place, or remove the directory from the configuration. Then run on that machine:",
+                            "daybook bookie start --config bookie.yaml --set bookie.accept-data-loss=true"));
+        } else if (freePercent < FREE_PERCENT_MIN) {
+            String sentence =
+                    "The disk of %s on bookie %s is nearly full: %d %% free.".formatted(path, id, freePercent);
+            findings.add(Finding.of(WARNING, "full-disk", sentence)
+                    .withLocation(id, path)
+                    .withAdvice("Add a directory or a bookie, or shorten the retention of streams.", ""));
         }
     }
 
-    private boolean told(BookieFacts bookie, Kind kind) {
-        ClusterRecords records = state.records();
-        return records != null
-                && records.operations().stream()
-                        .anyMatch(each -> each.bookie().equals(bookie.id()) && each.kind() == kind);
+    private boolean hasOperation(BookieId id, Kind kind) {
+        return state.operations().stream().anyMatch(each -> each.bookie().equals(id) && each.kind() == kind);
     }
 
-    // ---- all bookies
-
-    private void slowDisks() {
+    private void checkSlowDisks() {
         List<SlowDisks.Journal> journals = new ArrayList<>();
-        for (BookieFacts bookie : state.bookies()) {
+        for (BookieSummary bookie : state.bookies()) {
             BookieReport report = bookie.report();
             if (report != null) {
-                report.journals().forEach(times -> journals.add(new SlowDisks.Journal(bookie.id(), times)));
+                report.journals()
+                        .forEach(each -> journals.add(new SlowDisks.Journal(bookie.id(), report.syncTimes(each))));
             }
         }
-        for (Slow slow : SlowDisks.among(journals)) {
+        for (SlowDisks.Slow slow : SlowDisks.among(journals)) {
             String directory = slow.journal().times().directory();
-            String id = slow.journal().bookie().value();
-            findings.add(new Finding(
-                    Severity.WARNING,
-                    "slow-disk",
-                    id,
-                    directory,
-                    "The disk of journal %s on bookie %s is slow: %s takes %s, %d times as long as on other bookies (%s)."
+            BookieId id = slow.journal().bookie();
+            String sentence =
+                    "The disk of journal %s on bookie %s is slow: its %s sync latency is %s, %d times that of other bookies (%s)."
                             .formatted(
                                     directory,
                                     id,
-                                    slow.measure() == Measure.HALF ? "a sync" : "one sync in a hundred",
-                                    millis(slow.millis()),
+                                    slow.measure() == SlowDisks.Measure.HALF ? "median" : "p99",
+                                    formatMillis(slow.millis()),
                                     slow.times(),
-                                    millis(slow.peersMillis())),
-                    "Writes wait for it. Look at the disk, for instance with iostat -x. To have no new entries written there meanwhile:",
-                    "daybook bookie readonly " + id,
-                    slow.minutes() == 0 ? 0 : state.timeMillis() - TimeUnit.MINUTES.toMillis(slow.minutes())));
+                                    formatMillis(slow.peersMillis()));
+            long since = slow.minutes() == 0 ? 0 : state.timeMillis() - TimeUnit.MINUTES.toMillis(slow.minutes());
+            findings.add(Finding.of(WARNING, "slow-disk", sentence)
+                    .withLocation(id, directory)
+                    .withAdvice(
+                            "Writes wait for this disk. Inspect it, for example with iostat -x. To stop writes to the bookie meanwhile:",
+                            "daybook bookie readonly " + id)
+                    .withSince(since, false));
         }
     }
 
-    /** Those that report on their own machines only, as they do by default. */
-    private void unseen() {
-        List<String> ids = state.bookies().stream()
-                .filter(each -> !each.answer().silence().isEmpty() && each.reportsAtHome())
-                .map(each -> each.id().value())
+    /** Notes the bookies that cannot be polled because their admin port is on loopback, which is the default. */
+    private void checkLocalAdminPorts() {
+        List<BookieId> ids = state.bookies().stream()
+                .filter(bookie -> bookie.poll().error() != null && bookie.adminPortIsLocalOnly())
+                .map(BookieSummary::id)
                 .toList();
         if (!ids.isEmpty()) {
-            add(
-                    Severity.NOTE,
-                    "unseen",
-                    "Nothing is known here of the disks and load of %s."
-                            .formatted(ids.size() == 1 ? "bookie " + ids.get(0) : ids.size() + " bookies"),
-                    "They report on their own machines only. To see them here, open their admin ports with bookie.admin.bind.");
+            String bookies = ids.size() == 1 ? "bookie " + ids.get(0) : ids.size() + " bookies";
+            findings.add(
+                    Finding.of(NOTE, "unseen", "This server cannot show the disks and load of %s.".formatted(bookies))
+                            .withAdvice(
+                                    "Admin ports listen on loopback by default. Set bookie.admin.bind to make them reachable.",
+                                    ""));
         }
     }
 
-    /** Bookies that are down have findings of their own. */
-    private void suspects() {
-        ClusterRecords records = state.records();
-        if (records == null) {
-            return;
-        }
-        for (CopyRisks.Risk risk : records.risks().bookies()) {
-            if (risk.kind() != CopyRisks.Kind.DOWN) {
-                findings.add(new Finding(
-                        Severity.WARNING,
-                        "suspect",
-                        risk.bookie().value(),
-                        "",
-                        "Bookie %s %s.".formatted(risk.bookie(), risk.problem()),
-                        "It gets the entries back from other bookies. To see what the repair waits for:",
-                        "daybook cluster audit",
-                        0));
-            }
+    /** Reports a bookie with lost or damaged data. Bookies that are down are reported by {@link #checkBookie}. */
+    private void checkRisk(CopyRisks.Risk risk) {
+        if (risk.kind() != CopyRisks.Kind.DOWN) {
+            findings.add(Finding.of(WARNING, "suspect", "Bookie %s %s.".formatted(risk.bookie(), risk.problem()))
+                    .withLocation(risk.bookie(), "")
+                    .withAdvice(
+                            "Repair copies the entries back from other bookies. To see what the repair is waiting for:",
+                            "daybook cluster audit"));
         }
     }
 
-    private void repairs() {
-        ClusterRecords records = state.records();
-        if (records == null) {
-            return;
-        }
-        Repairs repairs = records.repairs();
-        String lack = repairs.ledgers() == 1 ? "One ledger lacks" : repairs.ledgers() + " ledgers lack";
+    private void checkRepairs(RepairStatus repairs) {
+        String underReplicated =
+                (repairs.marked() == 1 ? "One ledger is" : repairs.marked() + " ledgers are") + " under-replicated";
         List<RepairMark> lost =
                 repairs.marks().stream().filter(ClusterHealth::lacksCopies).toList();
         if (!repairs.on()) {
-            findings.add(new Finding(
-                    lost.isEmpty() ? Severity.NOTE : Severity.WARNING,
-                    "repair-off",
-                    "",
-                    "",
-                    "Repairs are switched off%s.".formatted(lost.isEmpty() ? "" : ". " + lack + " copies"),
-                    "To switch them on:",
-                    "daybook cluster repair --on",
-                    0));
-        } else if (!lost.isEmpty()) {
+            String sentence = "Automatic repair is disabled." + (lost.isEmpty() ? "" : " " + underReplicated + ".");
+            findings.add(Finding.of(lost.isEmpty() ? NOTE : WARNING, "repair-off", sentence)
+                    .withAdvice("To enable it:", "daybook cluster repair --on"));
+            return;
+        }
+        if (!lost.isEmpty()) {
             long since = lost.stream()
                     .mapToLong(RepairMark::sinceMillis)
                     .filter(millis -> millis > 0)
                     .min()
                     .orElse(0);
-            findings.add(new Finding(
-                    Severity.WARNING,
-                    "lost-copies",
-                    "",
-                    "",
-                    lack + " copies, which are being made anew.",
-                    "",
-                    "",
-                    since));
+            findings.add(Finding.of(WARNING, "lost-copies", underReplicated + " and being repaired.")
+                    .withSince(since, false));
         }
-        if (repairs.on()
-                && repairs.auditor() == null
-                && state.bookies().stream().anyMatch(each -> each.state() != State.DOWN)) {
-            add(
-                    Severity.WARNING,
-                    "no-auditor",
-                    "Nobody looks for lost copies at the moment.",
-                    "If that lasts for more than a minute, see whether bookie.repair.enabled is off everywhere.");
+        if (repairs.auditor() == null
+                && state.count(State.DOWN) < state.bookies().size()) {
+            findings.add(Finding.of(WARNING, "no-auditor", "No auditor is elected, so lost copies are not detected.")
+                    .withAdvice(
+                            "If this lasts more than a minute, check whether bookie.repair.enabled is false on all bookies.",
+                            ""));
         }
     }
 
-    /** Else a copy only stands in the wrong place. */
+    /** Returns false if the mark only asks to move existing copies, for better placement or for a drain. */
     private static boolean lacksCopies(RepairMark mark) {
         return mark.missing().values().stream()
                 .anyMatch(reasons -> reasons.isEmpty()
                         || !Set.of(RepairReason.CROWDED, RepairReason.LEAVING).containsAll(reasons));
     }
 
-    private static String millis(double time) {
-        return String.format(Locale.ROOT, time < 10 ? "%.1f ms" : "%.0f ms", time);
-    }
-
-    private void add(Severity severity, String kind, String sentence, String advice) {
-        findings.add(new Finding(severity, kind, "", "", sentence, advice, "", 0));
+    private static String formatMillis(double millis) {
+        return String.format(Locale.ROOT, millis < 10 ? "%.1f ms" : "%.0f ms", millis);
     }
 }

@@ -5,28 +5,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster at one moment.
+ * A snapshot of the cluster.
  *
- * @param timeMillis when, ms since the epoch
- * @param current whether the metadata store answers; if not, this is what it said last
- * @param bookies all of them, in the order of their ids
- * @param records what else it has; null if it has never answered
+ * @param timeMillis when the snapshot was taken, in epoch milliseconds
+ * @param current false if the metadata store is unavailable, in which case the snapshot has the last known state
+ * @param bookies all bookies, sorted by id
+ * @param metadata the other cluster-wide state; null if it has never been read successfully
  */
 record ClusterState(
         long timeMillis,
         boolean current,
-        List<BookieFacts> bookies,
-        @Nullable ClusterRecords records) {
-
+        List<BookieSummary> bookies,
+        @Nullable ClusterMetadata metadata) {
     ClusterState {
         bookies = List.copyOf(bookies);
     }
 
     boolean isDown(BookieId id) {
-        return bookies.stream().anyMatch(bookie -> bookie.id().equals(id) && bookie.state() == BookieFacts.State.DOWN);
+        return bookies.stream()
+                .anyMatch(bookie -> bookie.id().equals(id) && bookie.state() == BookieSummary.State.DOWN);
     }
 
-    long count(BookieFacts.State state) {
-        return bookies.stream().filter(each -> each.state() == state).count();
+    long count(BookieSummary.State state) {
+        return bookies.stream().filter(bookie -> bookie.state() == state).count();
+    }
+
+    List<BookieOperation> operations() {
+        return metadata == null ? List.of() : metadata.operations();
     }
 }

@@ -1,7 +1,7 @@
 package io.daybook.admin.cluster;
 
-import io.daybook.admin.cluster.BookieFacts.State;
-import io.daybook.base.exec.Futures;
+import io.daybook.admin.cluster.BookieSummary.State;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
@@ -13,78 +13,79 @@ import io.daybook.ledger.metadata.Labels;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Puts together what the metadata store and the bookies say, once for all who ask within a moment. Reads nothing while nobody asks. Belongs to its loop. */
+/**
+ * Builds snapshots of the cluster from the metadata store and the status of each bookie. A snapshot is cached briefly,
+ * so that concurrent requests share it. Nothing is polled while there are no requests. Confined to its loop.
+ */
 final class ClusterView implements AutoCloseable {
-    private static final Duration MOMENT = Duration.ofMillis(500);
-    private static final Duration RECORDS_FRESH = Duration.ofSeconds(2); // they change by the hand of people, mostly
+    private static final Duration SNAPSHOT_TTL = Duration.ofMillis(500);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(1); // then the last picture has to do
+    /** Longer than the TTL of a snapshot, because this metadata mostly changes through operator commands. */
+    private static final Duration METADATA_TTL = Duration.ofSeconds(2);
+
+    /** After this time, a snapshot falls back to the metadata that was read last. */
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(1);
 
     private final Loop loop;
-    private final BookieReports reports;
+    private final BookiePoller poller;
     private final BookieRegistry registry;
-    private final Kept<ClusterRecords> records;
-    private final Kept<ClusterState> states;
+    private final CachedValue<ClusterMetadata> metadata;
+    private final CachedValue<ClusterState> snapshot;
 
-    private @Nullable Promise<Membership> followed; // once somebody has asked
-    private @Nullable ClusterRecords lastRecords;
+    /** Completes when the registry has been read for the first time; null until the first request. */
+    private @Nullable Promise<Membership> firstMembership;
 
-    ClusterView(MetaStore store, ClusterLayout cluster, BookieReports reports, Loop loop) {
+    private @Nullable ClusterMetadata lastMetadata;
+
+    ClusterView(MetaStore store, ClusterLayout cluster, BookiePoller poller, Loop loop) {
         this.loop = loop;
-        this.reports = reports;
+        this.poller = poller;
         this.registry = new BookieRegistry(store, cluster);
-        this.records = new Kept<>(RECORDS_FRESH, loop, () -> ClusterRecords.read(store, cluster, registry, loop));
-        this.states = new Kept<>(MOMENT, loop, this::read);
+        this.metadata =
+                new CachedValue<>(METADATA_TTL, loop, () -> ClusterMetadata.read(store, cluster, registry, loop));
+        this.snapshot = new CachedValue<>(SNAPSHOT_TTL, loop, this::takeSnapshot);
     }
 
-    /** The cluster now; never fails, since an outage of the metadata store is part of the picture. */
+    /** Returns a recent snapshot. An outage of the metadata store is reported in the snapshot, not as a failure. */
     Promise<ClusterState> state() {
-        return states.get();
+        return snapshot.get();
     }
 
-    private Promise<ClusterState> read() {
-        if (followed == null) {
-            followed = registry.follow(loop);
-        }
-        Promise<ClusterState> state = loop.promise();
-        Promise<ClusterRecords> newest = loop.promise();
-        // a first reading that failed is made again, and its promise stays as it was
-        newest.follow(followed.handle((first, failure) -> true).thenCompose(tried -> records.get()));
-        Loop.Timer patience = loop.schedule(
-                PATIENCE.toNanos(),
-                () -> newest.completeExceptionally(new TimeoutException("the metadata store does not answer")));
-        Futures.whenDone(newest, loop, (read, away) -> {
-            patience.cancel();
-            if (read != null) {
-                lastRecords = read;
-            }
+    private Promise<ClusterState> takeSnapshot() {
+        return refreshMetadata().thenCompose(refreshed -> {
             Membership members = registry.members();
-            Futures.whenDone(reports.ask(adminPorts(members)), loop, (answers, none) -> {
-                boolean current = members.current() && read != null;
-                state.complete(new ClusterState(
-                        loop.clock().millis(),
-                        current,
-                        bookies(members, answers == null ? new TreeMap<>() : answers),
-                        lastRecords));
-            });
+            boolean current = refreshed && members.current();
+            return poller.poll(adminPorts(members))
+                    .thenApply(
+                            done -> new ClusterState(loop.clock().millis(), current, bookies(members), lastMetadata));
         });
-        return state;
+    }
+
+    /** Updates {@link #lastMetadata}, and completes with whether that succeeded in time. */
+    private Promise<Boolean> refreshMetadata() {
+        if (firstMembership == null) {
+            firstMembership = registry.follow(loop);
+        }
+        // If the first read fails, the registry retries by itself, but its promise stays failed.
+        Promise<ClusterMetadata> read =
+                firstMembership.handle((members, failure) -> true).thenCompose(done -> metadata.get());
+        return Async.withTimeout(loop, METADATA_TIMEOUT, "reading the cluster's metadata", read)
+                .thenAccept(latest -> lastMetadata = latest)
+                .handle((done, failure) -> failure == null);
     }
 
     private static SortedMap<BookieId, HostPort> adminPorts(Membership members) {
         SortedMap<BookieId, HostPort> ports = new TreeMap<>();
-        for (Map<BookieId, RegisteredBookie> some : List.of(members.writable(), members.readOnly())) {
-            some.forEach((id, bookie) -> {
+        for (Map<BookieId, RegisteredBookie> registered : List.of(members.writable(), members.readOnly())) {
+            registered.forEach((id, bookie) -> {
                 HostPort port = adminPort(bookie);
                 if (port != null) {
                     ports.put(id, port);
@@ -94,34 +95,30 @@ final class ClusterView implements AutoCloseable {
         return ports;
     }
 
-    /** Null for one of BookKeeper: what it answers there is not what we ask. */
+    /** Returns null for a BookKeeper bookie, whose admin server does not have Daybook's status API. */
     private static @Nullable HostPort adminPort(RegisteredBookie bookie) {
         return bookie.takesOrders() ? bookie.admin() : null;
     }
 
-    private List<BookieFacts> bookies(Membership members, SortedMap<BookieId, BookieReports.Answer> answers) {
-        ClusterRecords known = lastRecords;
+    private List<BookieSummary> bookies(Membership members) {
         SortedSet<BookieId> ids = new TreeSet<>(members.writable().keySet());
         ids.addAll(members.readOnly().keySet());
-        if (known != null) {
-            ids.addAll(known.known());
+        if (lastMetadata != null) {
+            ids.addAll(lastMetadata.knownBookies());
         }
-        List<BookieFacts> bookies = new ArrayList<>();
-        for (BookieId id : ids) {
-            RegisteredBookie up = members.find(id);
-            HostPort last = known == null ? null : known.lastAddresses().get(id);
-            bookies.add(
-                    up == null
-                            ? new BookieFacts(id, State.DOWN, last, Labels.NONE, null, BookieReports.Answer.AWAITED)
-                            : new BookieFacts(
-                                    id,
-                                    members.readOnly().containsKey(id) ? State.READ_ONLY : State.WRITABLE,
-                                    up.address(),
-                                    up.labels(),
-                                    adminPort(up),
-                                    answers.getOrDefault(id, BookieReports.Answer.AWAITED)));
+        return ids.stream().map(id -> summary(id, members)).toList();
+    }
+
+    private BookieSummary summary(BookieId id, Membership members) {
+        RegisteredBookie bookie = members.find(id);
+        if (bookie == null) {
+            HostPort lastAddress =
+                    lastMetadata == null ? null : lastMetadata.lastAddresses().get(id);
+            return new BookieSummary(id, State.DOWN, lastAddress, Labels.NONE, null, BookiePoller.Result.NONE);
         }
-        return bookies;
+        State state = members.readOnly().containsKey(id) ? State.READ_ONLY : State.WRITABLE;
+        return new BookieSummary(
+                id, state, bookie.address(), bookie.labels(), adminPort(bookie), poller.lastResult(id));
     }
 
     @Override

@@ -7,8 +7,8 @@ import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -22,96 +22,100 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Server-sent events for all who look at the cluster: each second one reading is made for all of them, and each is sent the parts that changed since it was sent
- * something last. Whoever is slow misses rounds, not the newest state. Belongs to its loop.
+ * Pushes the state of the cluster to consoles as server-sent events.
+ *
+ * <p>Once a second, the feed reads the state for all subscribers together, and sends each subscriber the parts that
+ * changed since its last update. A slow subscriber skips updates, but always gets the latest state eventually.
+ *
+ * <p>Confined to its loop.
  */
 final class EventFeed {
-    private static final Duration ROUND = Duration.ofSeconds(1);
-    private static final int VIEWERS_MAX = 100;
+    private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(1);
+
+    /** The interval while there are no subscribers. A new subscriber triggers an update immediately. */
+    private static final Duration IDLE_INTERVAL = Duration.ofHours(1);
+
+    private static final int SUBSCRIBERS_MAX = 100;
 
     private final Supplier<Promise<SortedMap<String, byte[]>>> parts;
     private final Loop loop;
-    private final List<Viewer> viewers = new ArrayList<>();
-    private Loop.@Nullable Timer next;
-    private boolean reading;
+    private final List<Subscriber> subscribers = new ArrayList<>();
+    private final PeriodicTask updates;
 
-    /** @param parts the newest state, as JSON by the name of its event; never fails */
+    private long updateStartNanos;
+
+    /** @param parts returns the latest state as JSON by event name; an unchanged part must be the same array again */
     EventFeed(Supplier<Promise<SortedMap<String, byte[]>>> parts, Loop loop) {
         this.parts = parts;
         this.loop = loop;
+        this.updates = new PeriodicTask(loop, "the console's event feed", this::nextDelay, this::update);
     }
 
-    private static final class Viewer {
-        private final HttpResponseWriter out = HttpResponse.streaming();
-        private final Map<String, byte[]> sent = new HashMap<>(); // looked up, never gone through
-        private boolean busy; // with what it was sent last
+    private static final class Subscriber {
+        private final HttpResponseWriter response = HttpResponse.streaming();
+        private final Map<String, byte[]> lastSent = new HashMap<>();
+
+        /** Whether the connection has not yet consumed the previous update. */
+        private boolean writePending;
     }
 
-    /** An answer that lasts until the client goes; null if there are too many already. */
+    /** Returns a response that streams events until the client disconnects, or null if there are too many subscribers. */
     @Nullable
-    HttpResponse join() {
-        if (viewers.size() >= VIEWERS_MAX) {
+    HttpResponse subscribe() {
+        if (subscribers.size() >= SUBSCRIBERS_MAX) {
             return null;
         }
-        Viewer viewer = new Viewer();
-        viewer.out.write(ResponseHeaders.of(
+        Subscriber subscriber = new Subscriber();
+        subscriber.response.write(ResponseHeaders.of(
                 HttpStatus.OK,
                 HttpHeaderNames.CONTENT_TYPE,
                 MediaType.EVENT_STREAM,
                 HttpHeaderNames.CACHE_CONTROL,
                 "no-store"));
-        viewers.add(viewer);
-        viewer.out.whenComplete().whenComplete((done, gone) -> loop.execute(() -> viewers.remove(viewer)));
-        if (next != null) {
-            next.cancel();
-        }
-        round();
-        return viewer.out;
+        subscribers.add(subscriber);
+        loop.adopt(subscriber.response.whenComplete()).whenComplete((done, failure) -> subscribers.remove(subscriber));
+        updates.trigger();
+        return subscriber.response;
     }
 
-    /** Ends all answers. */
+    /** Stops the updates and ends all responses. */
     void close() {
-        List.copyOf(viewers).forEach(viewer -> viewer.out.close());
-        if (next != null) {
-            next.cancel();
-        }
+        updates.close();
+        List.copyOf(subscribers).forEach(subscriber -> subscriber.response.close());
     }
 
-    private void round() {
-        next = null;
-        if (reading || viewers.isEmpty()) {
-            return;
-        }
-        reading = true;
-        long begun = loop.clock().nanos();
-        Futures.whenDone(parts.get(), loop, (read, failure) -> {
-            reading = false;
-            if (read != null) {
-                List.copyOf(viewers).forEach(viewer -> send(viewer, read));
-            }
-            long spent = loop.clock().nanos() - begun;
-            next = loop.schedule(Math.max(0, ROUND.toNanos() - spent), this::round);
-        });
+    private Promise<Void> update() {
+        updateStartNanos = loop.clock().nanos();
+        return subscribers.isEmpty()
+                ? loop.completed(null)
+                : parts.get().thenAccept(latest -> List.copyOf(subscribers).forEach(each -> send(each, latest)));
     }
 
-    private void send(Viewer viewer, SortedMap<String, byte[]> read) {
-        if (viewer.busy) {
+    private Duration nextDelay() {
+        Duration remaining = UPDATE_INTERVAL.minusNanos(loop.clock().nanos() - updateStartNanos);
+        return subscribers.isEmpty() ? IDLE_INTERVAL : remaining.isNegative() ? Duration.ZERO : remaining;
+    }
+
+    private void send(Subscriber subscriber, SortedMap<String, byte[]> latest) {
+        if (subscriber.writePending) {
             return;
         }
         ByteArrayOutputStream events = new ByteArrayOutputStream();
-        read.forEach((name, json) -> {
-            if (viewer.sent.put(name, json) != json) { // the same bytes unless it was read anew
+        latest.forEach((name, json) -> {
+            // Comparing references is enough, because an unchanged part keeps its array.
+            if (subscriber.lastSent.put(name, json) != json) {
                 events.writeBytes(("event: " + name + "\ndata: ").getBytes(StandardCharsets.US_ASCII));
                 events.writeBytes(json);
                 events.writeBytes(new byte[] {'\n', '\n'});
             }
         });
         if (events.size() == 0) {
-            events.writeBytes(new byte[] {':', '\n', '\n'}); // a remark, which tells that we are still here
+            // Send an SSE comment as a keep-alive.
+            events.writeBytes(new byte[] {':', '\n', '\n'});
         }
-        if (viewer.out.tryWrite(HttpData.wrap(events.toByteArray()))) {
-            viewer.busy = true;
-            viewer.out.whenConsumed().thenRun(() -> loop.execute(() -> viewer.busy = false));
+        if (subscriber.response.tryWrite(HttpData.wrap(events.toByteArray()))) {
+            subscriber.writePending = true;
+            loop.adopt(subscriber.response.whenConsumed()).thenRun(() -> subscriber.writePending = false);
         }
     }
 }

@@ -1,20 +1,24 @@
 package io.daybook.admin.cluster;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.daybook.ledger.BookieId;
 
 /**
- * Something that is wrong, or that people may wonder about.
+ * One result of the cluster's health check: a problem, or an intended state that an operator should know about. The
+ * overview serializes findings as they are, without their empty fields.
  *
- * @param severity how much it matters
- * @param kind a word for programs, such as {@code slow-disk}
- * @param bookie which one; empty if it is about the cluster
- * @param directory which disk; empty if it is about none
- * @param sentence what is wrong, for people
- * @param advice what to do; empty if there is nothing to say
- * @param command that helps; empty if there is none
- * @param sinceMillis since when, ms since the epoch; 0 if the finding does not know, and who keeps findings has to say
+ * @param kind a machine-readable type, such as {@code slow-disk}
+ * @param bookie the affected bookie; empty if the finding is about the whole cluster
+ * @param directory the affected directory; empty if the finding is not about a disk
+ * @param sentence a human-readable description
+ * @param advice what the operator should do; may be empty
+ * @param command a suggested command; may be empty
+ * @param sinceMillis when the problem began, in epoch milliseconds; 0 if unknown, until {@link FirstSeenTimes} sets it
+ * @param orEarlier whether the problem already existed at the first check, and so may be older than {@code sinceMillis}
  */
+@JsonInclude(Include.NON_EMPTY)
 record Finding(
         Severity severity,
         String kind,
@@ -23,50 +27,38 @@ record Finding(
         String sentence,
         String advice,
         String command,
-        long sinceMillis) {
+        @JsonProperty("since") long sinceMillis,
+        @JsonInclude(Include.NON_DEFAULT) boolean orEarlier) {
 
-    /** The worst first. */
+    /** The severities, from the most to the least severe. */
     enum Severity {
-        /** Data or service is lost, or will be with the next failure. */
+        /** Data or a service is lost, or the next failure will lose it. */
         CRITICAL,
-        /** Worse than it should be; may heal. */
+        /** The cluster is degraded, but may recover without help. */
         WARNING,
-        /** Meant to be so. */
+        /** The state is intended. */
         NOTE
     }
 
-    /** Tells it from others, however its figures change. */
-    String key() {
-        return kind + "|" + bookie + "|" + directory;
+    /** Creates a finding about the whole cluster, without advice or start time. */
+    static Finding of(Severity severity, String kind, String sentence) {
+        return new Finding(severity, kind, "", "", sentence, "", "", 0, false);
     }
 
-    /**
-     * As fields for JSON.
-     *
-     * @param since when it began or was first seen
-     * @param earlier whether it may have begun before
-     */
-    Map<String, Object> json(long since, boolean earlier) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("severity", severity.name());
-        json.put("kind", kind);
-        if (!bookie.isEmpty()) {
-            json.put("bookie", bookie);
-        }
-        if (!directory.isEmpty()) {
-            json.put("directory", directory);
-        }
-        json.put("sentence", sentence);
-        if (!advice.isEmpty()) {
-            json.put("advice", advice);
-        }
-        if (!command.isEmpty()) {
-            json.put("command", command);
-        }
-        json.put("since", since);
-        if (earlier) {
-            json.put("orEarlier", true);
-        }
-        return json;
+    Finding withLocation(BookieId id, String path) {
+        return new Finding(severity, kind, id.value(), path, sentence, advice, command, sinceMillis, orEarlier);
+    }
+
+    Finding withAdvice(String text, String commandLine) {
+        return new Finding(severity, kind, bookie, directory, sentence, text, commandLine, sinceMillis, orEarlier);
+    }
+
+    Finding withSince(long millis, boolean maybeEarlier) {
+        return new Finding(severity, kind, bookie, directory, sentence, advice, command, millis, maybeEarlier);
+    }
+
+    /** Identifies the same problem across checks, even if the numbers in its description change. */
+    String key() {
+        return kind + "|" + bookie + "|" + directory;
     }
 }

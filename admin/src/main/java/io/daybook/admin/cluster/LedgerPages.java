@@ -1,91 +1,159 @@
 package io.daybook.admin.cluster;
 
-import io.daybook.base.exec.Futures;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.daybook.admin.cluster.ClusterResponses.MissingCopies;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.DigestType;
+import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.LedgerState;
+import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.repair.RepairMark;
 import io.daybook.ledger.metadata.repair.RepairMarks;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletionException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Ledgers as pages of a list, the newest first, and each by itself. Belongs to its loop. */
+/**
+ * Builds the JSON responses below {@code /api/v2/ledgers}: the paginated list of ledgers, and the details of one ledger.
+ * The responses never contain a ledger's password. Their fields are documented in openapi.json. Confined to its loop.
+ */
 final class LedgerPages {
-    private static final Duration IDS_FRESH = Duration.ofSeconds(5); // a walk through all of them takes a while
+    /** How long the list of all ledger ids is cached, because listing them is slow in a large cluster. */
+    private static final Duration IDS_TTL = Duration.ofSeconds(5);
 
     private final LedgerMetadataStore ledgers;
     private final RepairMarks marks;
     private final Loop loop;
-    private final Kept<long[]> ids;
+    private final CachedValue<long[]> ids;
 
     LedgerPages(MetaStore store, ClusterLayout cluster, Loop loop) {
         this.ledgers = new LedgerMetadataStore(store, cluster, new SecureEntropy());
         this.marks = new RepairMarks(store, cluster);
         this.loop = loop;
-        this.ids = new Kept<>(IDS_FRESH, loop, () -> ledgers.list(loop));
+        this.ids = new CachedValue<>(IDS_TTL, loop, () -> ledgers.list(loop));
     }
 
-    /** At most {@code limit} ledgers with ids below {@code before}, descending. */
-    Promise<Map<String, Object>> page(long before, int limit) {
+    /** {@code next} is the value of the parameter {@code before} for the next page, or null on the last page. */
+    record Page(List<Row> ledgers, int total, @Nullable Long next) {}
+
+    sealed interface Row {}
+
+    /** {@code bookies} is the ensemble of the last fragment. */
+    record ReadableRow(@JsonUnwrapped Summary summary, List<String> bookies) implements Row {}
+
+    /** A ledger whose metadata cannot be parsed. */
+    record UnreadableRow(long ledger, String state) implements Row {}
+
+    record Details(
+            @JsonUnwrapped Summary summary,
+            List<FragmentRow> fragments,
+            List<HintRow> repairHints,
+            List<MissingCopies> missing) {}
+
+    record FragmentRow(long firstEntry, List<String> bookies) {}
+
+    record HintRow(long fragment, int slot, String bookie, long firstEntry, long lastEntry) {}
+
+    record Summary(
+            long ledger,
+            LedgerState state,
+            @Nullable String close,
+            String replication,
+            DigestType digest,
+            long lastEntry,
+            long length,
+            String created) {}
+
+    /** Returns at most {@code limit} ledgers with ids below {@code before}, in descending order. */
+    Promise<Page> page(long before, int limit) {
         return ids.get().thenCompose(all -> {
             int found = Arrays.binarySearch(all, before);
             int end = found < 0 ? -found - 1 : found;
             int start = Math.max(0, end - limit);
-            List<Promise<Map<String, Object>>> rows = new ArrayList<>();
-            for (int i = end - 1; i >= start; i--) {
-                rows.add(row(new LedgerId(all[i])));
-            }
-            return Readings.all(rows, loop).thenApply(read -> {
-                Map<String, Object> page = new LinkedHashMap<>();
-                page.put("ledgers", read.stream().filter(row -> !row.isEmpty()).toList());
-                page.put("total", all.length);
-                if (start > 0) {
-                    page.put("next", all[start]);
-                }
-                return page;
-            });
+            List<Long> pageIds = Arrays.stream(all, start, end)
+                    .boxed()
+                    .sorted(Comparator.reverseOrder())
+                    .toList();
+            return Async.<Long, @Nullable Row>map(loop, pageIds, limit, id -> row(new LedgerId(id)))
+                    .thenApply(rows -> new Page(
+                            rows.stream().filter(Objects::nonNull).toList(),
+                            all.length,
+                            start > 0 ? all[start] : null));
         });
     }
 
-    /** A line of the list; empty if the ledger was deleted since it was listed. */
-    private Promise<Map<String, Object>> row(LedgerId id) {
-        return ledgers.read(id, loop).<Map<String, Object>>handle((found, failure) -> {
-            if (failure != null) {
-                if (Futures.cause(failure).getCause() instanceof MalformedMetadataException) {
-                    return Map.of("ledger", id.value(), "state", "UNREADABLE");
-                }
-                throw new CompletionException(Futures.cause(failure));
-            }
-            if (found == null) {
-                return Map.of();
-            }
-            Map<String, Object> row = LedgerFields.summary(id, found.value());
-            row.put("bookies", LedgerFields.names(found.value().lastFragment()));
-            return row;
-        });
+    /** Completes with null if the ledger has been deleted since the ids were listed. */
+    private Promise<@Nullable Row> row(LedgerId id) {
+        return ledgers.read(id, loop)
+                .<@Nullable Row>thenApply(found -> found == null
+                        ? null
+                        : new ReadableRow(
+                                summary(id, found.value()),
+                                ensemble(found.value().lastFragment())))
+                .recoverWith(
+                        Exception.class,
+                        failure -> failure.getCause() instanceof MalformedMetadataException
+                                ? loop.completed(new UnreadableRow(id.value(), "UNREADABLE"))
+                                : loop.failed(failure));
     }
 
-    /** The record of one ledger without its password, and which copies are missing; null if there is no such ledger. */
-    Promise<@Nullable Map<String, Object>> ledger(LedgerId id) {
+    /** Returns the metadata of a ledger and its missing copies, or null if the ledger does not exist. */
+    Promise<@Nullable Details> details(LedgerId id) {
         return ledgers.read(id, loop)
                 .thenCompose(found -> found == null
-                        ? loop.<@Nullable Map<String, Object>>completed(null)
+                        ? loop.<@Nullable Details>completed(null)
                         : ledgers.hints()
                                 .read(id, loop)
-                                .thenCompose(hints -> marks.read(id, loop).thenApply(mark -> {
-                                    Map<String, Object> fields = LedgerFields.of(id, found.value(), hints);
-                                    fields.put("missing", mark == null ? List.of() : RepairFields.missing(mark));
-                                    return fields;
-                                })));
+                                .thenCombine(
+                                        marks.read(id, loop),
+                                        (hints, mark) -> details(id, found.value(), hints, mark)));
+    }
+
+    private static Details details(
+            LedgerId id, LedgerMetadata metadata, List<RepairHint> hints, @Nullable RepairMark mark) {
+        return new Details(
+                summary(id, metadata),
+                metadata.fragments().stream()
+                        .map(fragment -> new FragmentRow(fragment.firstEntry(), ensemble(fragment)))
+                        .toList(),
+                hints.stream()
+                        .map(hint -> new HintRow(
+                                hint.fragment(),
+                                hint.slot(),
+                                hint.bookie().value(),
+                                hint.firstEntry(),
+                                hint.lastEntry()))
+                        .toList(),
+                mark == null ? List.of() : ClusterResponses.missingCopies(mark));
+    }
+
+    private static Summary summary(LedgerId id, LedgerMetadata metadata) {
+        return new Summary(
+                id.value(),
+                metadata.state(),
+                Objects.toString(metadata.closeReason(), null),
+                metadata.replication().toString(),
+                metadata.digestType(),
+                metadata.lastEntry(),
+                metadata.length(),
+                Instant.ofEpochMilli(metadata.createdMillis()).toString());
+    }
+
+    private static List<String> ensemble(Fragment fragment) {
+        return fragment.bookies().stream().map(BookieId::value).toList();
     }
 }

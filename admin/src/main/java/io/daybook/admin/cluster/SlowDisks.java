@@ -1,31 +1,37 @@
 package io.daybook.admin.cluster;
 
+import io.daybook.admin.cluster.BookieReport.Latency;
 import io.daybook.admin.cluster.BookieReport.SyncTimes;
-import io.daybook.admin.cluster.BookieReport.Times;
 import io.daybook.ledger.BookieId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/** Finds journals that sync much slower than those of the other bookies. What is slow for one kind of disk is normal for another, so only peers are a measure. */
+/**
+ * Finds journals whose syncs are much slower than those of other bookies. There is no fixed threshold, because a
+ * latency that is slow for one type of disk is normal for another.
+ */
 final class SlowDisks {
-    private static final double SYNCS_PER_SECOND_MIN = 0.3; // fewer say little
+    // A journal with fewer syncs has too few samples to be compared.
+    private static final double SYNCS_PER_SECOND_MIN = 0.3;
 
     private SlowDisks() {}
 
-    /** What can be slow about syncs. */
+    /** The percentiles that are compared. Each has a minimum ratio to the other bookies, and a minimum latency. */
     enum Measure {
-        /** Most of them. */
+        /** The median sync latency. */
         HALF(SyncTimes::p50, 3, 1),
-        /** One in a hundred; a few of these are common where machines are shared. */
+        /**
+         * The 99th percentile. Its thresholds are higher, because occasional slow syncs are common on shared machines.
+         */
         TAIL(SyncTimes::p99, 5, 20);
 
-        private final Function<SyncTimes, Times> times;
+        private final Function<SyncTimes, Latency> times;
         private final double factor;
         private final double millisMin;
 
-        Measure(Function<SyncTimes, Times> times, double factor, double millisMin) {
+        Measure(Function<SyncTimes, Latency> times, double factor, double millisMin) {
             this.times = times;
             this.factor = factor;
             this.millisMin = millisMin;
@@ -40,23 +46,22 @@ final class SlowDisks {
     record Journal(BookieId bookie, SyncTimes times) {}
 
     /**
-     * A journal that stands out.
+     * A journal that is slower than those of the other bookies.
      *
-     * @param journal which one
-     * @param measure by what
-     * @param millis how long its syncs take
-     * @param peersMillis how long those of the other bookies take, the median of their journals
-     * @param minutes for how many whole minutes it was so already, 0 if that is not known
+     * @param measure the percentile that is slow
+     * @param millis the journal's latency at that percentile
+     * @param peersMillis the median of the same percentile over the journals of the other bookies
+     * @param minutes for how many whole minutes the journal has been slow; 0 if unknown
      */
     record Slow(Journal journal, Measure measure, double millis, double peersMillis, int minutes) {
 
-        /** How many times as long as those of the others. */
+        /** Returns the latency as a multiple of the other bookies' latency. */
         long times() {
             return Math.round(millis / Math.max(0.001, peersMillis));
         }
     }
 
-    /** The journals among {@code all} that are slow, in the same order. */
+    /** Returns the slow journals, in their order in {@code all}. */
     static List<Slow> among(List<Journal> all) {
         List<Journal> busy = all.stream()
                 .filter(each -> each.times().perSecond() >= SYNCS_PER_SECOND_MIN)
@@ -68,7 +73,7 @@ final class SlowDisks {
                     .map(Journal::times)
                     .toList();
             for (Measure measure : Measure.values()) {
-                Times own = measure.times.apply(journal.times());
+                Latency own = measure.times.apply(journal.times());
                 double others = median(peers, each -> measure.times.apply(each).now());
                 if (!peers.isEmpty() && measure.slow(own.now(), others)) {
                     slow.add(new Slow(journal, measure, own.now(), others, minutes(measure, own, peers)));
@@ -79,9 +84,9 @@ final class SlowDisks {
         return slow;
     }
 
-    private static int minutes(Measure measure, Times own, List<SyncTimes> peers) {
+    private static int minutes(Measure measure, Latency own, List<SyncTimes> peers) {
         int minutes = 0;
-        while (minutes < own.before().size()) {
+        while (minutes < own.history().size()) {
             int ago = minutes + 1;
             if (!measure.slow(at(own, ago), median(peers, each -> at(measure.times.apply(each), ago)))) {
                 break;
@@ -91,12 +96,12 @@ final class SlowDisks {
         return minutes;
     }
 
-    private static double at(Times times, int minutesAgo) {
-        int at = times.before().size() - minutesAgo;
-        return at < 0 ? 0 : times.before().get(at);
+    private static double at(Latency times, int minutesAgo) {
+        int at = times.history().size() - minutesAgo;
+        return at < 0 ? 0 : times.history().get(at);
     }
 
-    /** Of an even number the lower one: of two peers, one may be slow too. */
+    /** For an even number of peers, returns the lower middle value, because one of two peers may be slow as well. */
     private static double median(List<SyncTimes> peers, ToDoubleFunction<SyncTimes> time) {
         double[] sorted = peers.stream().mapToDouble(time).sorted().toArray();
         return sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];

@@ -1,9 +1,12 @@
 /**
- * The whole cluster as one bookie or proxy sees it, for people: {@link io.daybook.admin.cluster.ClusterApi} answers below {@code /api/v2}, from what {@link
- * io.daybook.admin.cluster.ClusterView} reads of the metadata store and {@link io.daybook.admin.cluster.BookieReports} hears from the bookies. {@link
- * io.daybook.admin.cluster.ClusterHealth} says in words what is wrong.
+ * The read-only API for the whole cluster, which every bookie and proxy serves and the console displays.
  *
- * <p>All state belongs to one loop. Nothing is read while nobody looks. The pages that show it are in {@code resources/console}.
+ * <p>{@link io.daybook.admin.cluster.ClusterApi} handles the requests below {@code /api/v2}. {@code ClusterView} builds
+ * a snapshot from the metadata store and from the status that {@code BookiePoller} fetches from each bookie.
+ * {@code ClusterHealth} derives findings from the snapshot, and {@code ClusterResponses} turns both into JSON records.
+ *
+ * <p>All state is confined to one loop, and nothing is polled while there are no requests. The console's pages are in
+ * {@code resources/console}.
  */
 @NullMarked
 package io.daybook.admin.cluster;

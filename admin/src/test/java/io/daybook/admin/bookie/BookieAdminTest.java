@@ -225,12 +225,27 @@ final class BookieAdminTest {
     @Test
     void respondsWithTheRecordedJson() throws Exception {
         StringBuilder transcript = new StringBuilder();
-        for (String path : List.of("/livez", "/readyz", "/api/v2/bookie", "/api/v1/config/server_config", "/api/v1/ledger/list", "/api/v1/ledger/list?print_metadata=true", "/api/v1/ledger/metadata?ledger_id=LEDGER", "/api/v1/bookie/gc_details", "/api/v1/bookie/gc/suspend_compaction", "/api/v1/bookie/state", "/api/v1/bookie/sanity", "/api/v1/bookie/info", "/api/v1/bookie/cluster_info")) {
-            transcript.append("GET %s\n%s".formatted(path, maskValues(get(filled(path)).body())));
+        for (String path : List.of(
+                "/livez",
+                "/readyz",
+                "/api/v2/bookie",
+                "/api/v1/config/server_config",
+                "/api/v1/ledger/list",
+                "/api/v1/ledger/list?print_metadata=true",
+                "/api/v1/ledger/metadata?ledger_id=LEDGER",
+                "/api/v1/bookie/gc_details",
+                "/api/v1/bookie/gc/suspend_compaction",
+                "/api/v1/bookie/state",
+                "/api/v1/bookie/sanity",
+                "/api/v1/bookie/info",
+                "/api/v1/bookie/cluster_info")) {
+            transcript.append(
+                    "GET %s\n%s".formatted(path, maskValues(get(filled(path)).body())));
         }
 
         try (InputStream expected = getClass().getResourceAsStream("bookie-api.txt")) {
-            assertThat(transcript.toString()).isEqualTo(new String(Objects.requireNonNull(expected).readAllBytes(), StandardCharsets.UTF_8));
+            assertThat(transcript.toString())
+                    .isEqualTo(new String(Objects.requireNonNull(expected).readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 

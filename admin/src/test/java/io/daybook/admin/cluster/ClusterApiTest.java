@@ -1,8 +1,8 @@
 package io.daybook.admin.cluster;
 
-import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.admin.AdminJson;
 import io.daybook.admin.AdminServer;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerTree;
@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class ClusterApiTest {
@@ -20,11 +21,12 @@ final class ClusterApiTest {
     void theDescriptionNamesEveryPathAndNoOther() throws IOException {
         SimNode server = new SimWorld(1).node("server");
         ClusterLayout cluster = new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null);
-        ClusterApi api = new ClusterApi(server.metaStore(), cluster, false, port -> new CompletableFuture<>(), server.loop("admin"), () -> {});
+        ClusterApi api = new ClusterApi(
+                server.metaStore(), cluster, false, port -> new CompletableFuture<>(), server.loop("admin"), () -> {});
 
-        Map<String, Object> description;
+        Map<?, ?> description;
         try (InputStream file = AdminServer.class.getResourceAsStream("openapi.json")) {
-            description = JsonTree.read(Objects.requireNonNull(file).readAllBytes());
+            description = AdminJson.parse(Objects.requireNonNull(file).readAllBytes(), Map.class);
         }
 
         assertThat(((Map<?, ?>) description.get("paths")).keySet())

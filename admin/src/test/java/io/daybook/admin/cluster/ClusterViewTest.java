@@ -2,7 +2,8 @@ package io.daybook.admin.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.admin.cluster.BookieFacts.State;
+import io.daybook.admin.AdminJson;
+import io.daybook.admin.cluster.BookieSummary.State;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.BookieId;
@@ -14,6 +15,7 @@ import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.identity.Cookie;
 import io.daybook.ledger.metadata.identity.CookieStore;
 import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.repair.CopyRisks;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.io.IOException;
@@ -34,7 +36,10 @@ final class ClusterViewTest {
             world.await(ClusterLayout.init(server.metaStore(), URI, server.entropy(), loop));
     private final Map<String, CompletableFuture<Map<String, Object>>> reports = new TreeMap<>();
     private final ClusterView view = new ClusterView(
-            server.metaStore(), cluster, new BookieReports(port -> reports.get(port.host()), loop), loop);
+            server.metaStore(),
+            cluster,
+            new BookiePoller(port -> reports.get(port.host()).thenApply(AdminJson::compact), loop),
+            loop);
 
     @Test
     void reportsRestoredMetadataUntilCollectionIsResumed() {
@@ -174,22 +179,23 @@ final class ClusterViewTest {
             assertThat(note.severity()).isEqualTo(Finding.Severity.NOTE);
             assertThat(note.command()).isEqualTo("daybook bookie readonly b1 --off");
         });
-        assertThat(state.records().operations()).hasSize(1);
+        assertThat(state.operations()).hasSize(1);
     }
 
     @Test
     void doesNotClaimAllCopiesWhileABookieIsDown() {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
-        assertThat(repair(state())).containsEntry("allCopies", true);
+        assertThat(repair(state()).allCopies()).isTrue();
 
         bookie("b2", false);
         world.runFor(Duration.ofSeconds(5));
 
-        assertThat(repair(state()))
-                .containsEntry("ledgers", 0)
-                .containsEntry("allCopies", false)
-                .containsEntry("risks", List.of(Map.of("bookie", "b2", "kind", "DOWN", "problem", "is down")));
+        ClusterResponses.RepairDetails repair = repair(state());
+        assertThat(repair.ledgers()).isZero();
+        assertThat(repair.allCopies()).isFalse();
+        assertThat(repair.risks())
+                .containsExactly(new ClusterResponses.BookieRisk("b2", CopyRisks.Kind.DOWN, "is down"));
     }
 
     @Test
@@ -201,12 +207,12 @@ final class ClusterViewTest {
 
         ClusterState state = state();
 
-        assertThat(repair(state)).containsEntry("allCopies", false);
+        assertThat(repair(state).allCopies()).isFalse();
         assertThat(ClusterHealth.of(state)).anyMatch(each -> each.sentence().equals("Bookie b1 has lost data."));
     }
 
-    private static Map<String, Object> repair(ClusterState state) {
-        return ClusterFields.repair(state, new Countdown());
+    private static ClusterResponses.RepairDetails repair(ClusterState state) {
+        return (ClusterResponses.RepairDetails) ClusterResponses.repair(state, WorkProgress.NONE);
     }
 
     private ClusterState state() {

@@ -2,8 +2,8 @@ package io.daybook.admin.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.admin.cluster.BookieReport.Latency;
 import io.daybook.admin.cluster.BookieReport.SyncTimes;
-import io.daybook.admin.cluster.BookieReport.Times;
 import io.daybook.admin.cluster.SlowDisks.Journal;
 import io.daybook.ledger.BookieId;
 import java.util.List;
@@ -59,8 +59,8 @@ final class SlowDisksTest {
                 .containsExactly(3);
     }
 
-    private static Times times(double now, Double... before) {
-        return new Times(now, List.of(before));
+    private static Latency times(double now, Double... before) {
+        return new Latency(now, List.of(before));
     }
 
     private static Journal journal(String bookie, double p50, double p99) {
