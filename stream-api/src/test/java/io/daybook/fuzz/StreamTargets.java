@@ -68,7 +68,7 @@ public final class StreamTargets implements Targets {
         Written written = StreamMetadataFormat.write(read, 1_000);
         List<SegmentPage> pages = new ArrayList<>();
         for (int n : StreamMetadataFormat.pages(written.record())) {
-            byte[] made = written.made().get(n);
+            byte[] made = written.createdPages().get(n);
             pages.add(made == null ? page : StreamMetadataFormat.page(made));
         }
         if (!read.segments()

@@ -41,7 +41,7 @@ public final class AccessStore {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     /** Revocations are dropped after this time, which is longer than any token is valid. */
-    private static final long REVOKED_MILLIS = Duration.ofDays(400).toMillis();
+    private static final long REVOCATION_LIFETIME_MILLIS = Duration.ofDays(400).toMillis();
 
     private final MetaStore store;
     private final String path;
@@ -59,17 +59,17 @@ public final class AccessStore {
     }
 
     /** Adds permissions to the rule with the same principal and prefix, and completes with the new rules. */
-    public Promise<StreamRules> allow(Rule more) {
-        return changeRule(more, before -> {
-            before.addAll(more.permissions());
+    public Promise<StreamRules> allow(Rule added) {
+        return changeRule(added, before -> {
+            before.addAll(added.permissions());
             return before;
         });
     }
 
     /** Removes permissions from the rule with the same principal and prefix, and completes with the new rules. */
-    public Promise<StreamRules> deny(Rule less) {
-        return changeRule(less, before -> {
-            before.removeAll(less.permissions());
+    public Promise<StreamRules> deny(Rule removed) {
+        return changeRule(removed, before -> {
+            before.removeAll(removed.permissions());
             return before;
         });
     }
@@ -101,7 +101,7 @@ public final class AccessStore {
     public Promise<StreamRules> revoke(Revoked revoked) {
         return change(record -> {
             List<Revoked> all = StreamRules.of(record.build()).revoked().stream()
-                    .filter(each -> each.millis() > revoked.millis() - REVOKED_MILLIS)
+                    .filter(each -> each.millis() > revoked.millis() - REVOCATION_LIFETIME_MILLIS)
                     .toList();
             record.clearRevocations()
                     .addAllRevocations(all.stream().map(StreamRules::of).toList())

@@ -49,16 +49,16 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
         }
 
         /** Returns whether this rule covers all streams whose names start with {@code namePrefix}. */
-        boolean coversAll(String beginning) {
-            return prefix.isEmpty() || beginning.startsWith(prefix.endsWith("/") ? prefix : prefix + "/");
+        boolean coversAll(String namePrefix) {
+            return prefix.isEmpty() || namePrefix.startsWith(prefix.endsWith("/") ? prefix : prefix + "/");
         }
 
-        boolean isFor(Identity who) {
-            return principal.equals(ANYBODY) || principal.equals(who.principal());
+        boolean isFor(Identity identity) {
+            return principal.equals(ANYBODY) || principal.equals(identity.principal());
         }
 
-        boolean grants(Permission asked) {
-            return asked == Permission.DESCRIBE || permissions.contains(asked);
+        boolean grants(Permission permission) {
+            return permission == Permission.DESCRIBE || permissions.contains(permission);
         }
     }
 
@@ -71,28 +71,31 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
      */
     public record Revoked(String token, String principal, long millis) {
 
-        boolean means(Identity who) {
+        boolean matches(Identity identity) {
             return token.isEmpty()
-                    ? principal.equals(who.principal()) && who.issuedMillis() <= millis
-                    : token.equals(who.token());
+                    ? principal.equals(identity.principal()) && identity.issuedMillis() <= millis
+                    : token.equals(identity.token());
         }
     }
 
     /** Returns whether the credential of {@code identity} has not been revoked. */
-    public boolean knows(Identity who) {
-        return who.trusted() || revoked.stream().noneMatch(each -> each.means(who));
+    public boolean knows(Identity identity) {
+        return identity.trusted() || revoked.stream().noneMatch(each -> each.matches(identity));
     }
 
     /** Returns whether {@code identity} has a permission on the stream with this name. */
-    public boolean permit(Identity who, Permission asked, String stream) {
-        return who.trusted()
-                || rules.stream().anyMatch(rule -> rule.grants(asked) && rule.isFor(who) && rule.covers(stream));
+    public boolean permit(Identity identity, Permission permission, String stream) {
+        return identity.trusted()
+                || rules.stream()
+                        .anyMatch(rule -> rule.grants(permission) && rule.isFor(identity) && rule.covers(stream));
     }
 
     /** Returns whether {@code identity} has a permission on all streams whose names start with {@code namePrefix}. */
-    public boolean permitAll(Identity who, Permission asked, String beginning) {
-        return who.trusted()
-                || rules.stream().anyMatch(rule -> rule.grants(asked) && rule.isFor(who) && rule.coversAll(beginning));
+    public boolean permitAll(Identity identity, Permission permission, String namePrefix) {
+        return identity.trusted()
+                || rules.stream()
+                        .anyMatch(
+                                rule -> rule.grants(permission) && rule.isFor(identity) && rule.coversAll(namePrefix));
     }
 
     // ---- conversion from and to the stored format

@@ -81,7 +81,7 @@ public final class ClusterBinding {
                             if (separated != null) {
                                 return loop.completed(separate);
                             }
-                            return owner == null ? judge().thenCompose(this::apply) : useSeparatePath();
+                            return owner == null ? determineOwner().thenCompose(this::apply) : useSeparatePath();
                         })));
     }
 
@@ -93,8 +93,9 @@ public final class ClusterBinding {
         return retrying(() -> owner(primary)
                         .thenCompose(owner -> owner != null
                                 ? loop.completed(owner.equals(clusterId))
-                                : judge().thenCompose(verdict ->
-                                        verdict == Verdict.FOREIGN ? loop.completed(false) : bind(primary))))
+                                : determineOwner()
+                                        .thenCompose(verdict ->
+                                                verdict == Verdict.FOREIGN ? loop.completed(false) : bind(primary))))
                 .thenApply(bound -> {
                     if (!bound) {
                         throw new StreamException.Invalid(
@@ -120,7 +121,7 @@ public final class ClusterBinding {
         });
     }
 
-    private Promise<Verdict> judge() {
+    private Promise<Verdict> determineOwner() {
         return store.children(primary.root(), loop).thenCompose(children -> {
             if (children == null || children.stream().noneMatch(CONTENT::contains)) {
                 return loop.completed(Verdict.OURS);
@@ -166,11 +167,13 @@ public final class ClusterBinding {
     }
 
     private <T> Promise<T> retrying(Supplier<Promise<T>> attempt) {
-        String what = "open the namespace at " + primary.root();
-        return MetadataRetry.run(loop, what, Outcome.NOT_APPLIED, attempt)
+        String action = "open the namespace at " + primary.root();
+        return MetadataRetry.run(loop, action, Outcome.NOT_APPLIED, attempt)
                 .recoverWith(
                         LedgerException.class,
                         failure -> loop.failed(new StreamException.Unavailable(
-                                Outcome.NOT_APPLIED, "cannot %s: %s".formatted(what, failure.getMessage()), failure)));
+                                Outcome.NOT_APPLIED,
+                                "cannot %s: %s".formatted(action, failure.getMessage()),
+                                failure)));
     }
 }

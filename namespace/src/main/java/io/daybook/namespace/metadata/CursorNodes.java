@@ -93,7 +93,7 @@ public final class CursorNodes {
     }
 
     /** Returns the operations that delete a cursor, as part of a transaction. */
-    List<Op> deleting(StreamId stream, StreamName name) {
+    List<Op> deleteOps(StreamId stream, StreamName name) {
         return List.of(
                 new Op.Delete(layout.cursor(stream, name), MetaStore.ANY_VERSION),
                 new Op.Set(layout.cursors(stream), new byte[0], MetaStore.ANY_VERSION));

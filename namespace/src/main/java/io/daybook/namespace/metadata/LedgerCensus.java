@@ -24,7 +24,7 @@ final class LedgerCensus {
 
     private final MetaStore store;
     private final NamespaceLayout layout;
-    private final StreamNodes records;
+    private final StreamNodes streams;
     private final LedgerClient ledgers;
     private final Loop loop;
 
@@ -42,7 +42,7 @@ final class LedgerCensus {
     private LedgerCensus(MetaStore store, NamespaceLayout layout, LedgerClient ledgers, Loop loop) {
         this.store = store;
         this.layout = layout;
-        this.records = new StreamNodes(store, layout);
+        this.streams = new StreamNodes(store, layout);
         this.ledgers = ledgers;
         this.loop = loop;
     }
@@ -72,7 +72,7 @@ final class LedgerCensus {
     }
 
     private Promise<Void> examine(StreamId id) {
-        return records.read(id, loop)
+        return streams.read(id, loop)
                 // Metadata that is corrupt or has a later format is skipped, because it does not identify a cluster.
                 .recover(StreamException.class, unreadable -> null)
                 .thenCompose(found -> found == null ? loop.completed(null) : examine(found.value()));

@@ -27,7 +27,7 @@ final class MetadataRetry {
      * @param outcome the outcome to report with Unavailable, after a timeout or if the store rejects this client
      */
     static <T extends @Nullable Object> Promise<T> run(
-            Loop loop, String what, Outcome outcome, Supplier<? extends CompletionStage<T>> attempt) {
+            Loop loop, String action, Outcome outcome, Supplier<? extends CompletionStage<T>> attempt) {
         return Retry.<T>until(
                         loop,
                         Deadline.after(loop.clock(), TIMEOUT),
@@ -37,7 +37,7 @@ final class MetadataRetry {
                 .recoverWith(
                         MetaException.class,
                         failure -> loop.failed(new StreamException.Unavailable(
-                                outcome, "cannot %s: %s".formatted(what, failure.getMessage()), failure)));
+                                outcome, "cannot %s: %s".formatted(action, failure.getMessage()), failure)));
     }
 
     static boolean is(Throwable failure, Kind kind) {

@@ -49,10 +49,10 @@ public final class NameListing {
      * Lists the first {@code limit} names that start with {@code prefix} and sort after {@code after}. Fails with
      * Unavailable if the metadata store does not respond.
      */
-    public Promise<List<String>> page(String prefix, String after, int most) {
+    public Promise<List<String>> page(String prefix, String after, int limit) {
         return read(after.isEmpty() ? EMPTY : cached).thenApply(snapshot -> {
-            List<String> page = cut(snapshot.sortedNames(), prefix, after, most);
-            if (page.size() == most) {
+            List<String> page = slice(snapshot.sortedNames(), prefix, after, limit);
+            if (page.size() == limit) {
                 cache(snapshot);
             }
             return page;
@@ -113,12 +113,12 @@ public final class NameListing {
         eviction = loop.schedule(CACHE_LIFETIME.toNanos(), () -> cached = EMPTY);
     }
 
-    private static List<String> cut(List<String> names, String prefix, String after, int most) {
+    private static List<String> slice(List<String> names, String prefix, String after, int limit) {
         String from = after.compareTo(prefix) > 0 ? after : prefix;
         int index = Collections.binarySearch(names, from);
         index = index < 0 ? -index - 1 : from.equals(after) ? index + 1 : index;
         int end = index;
-        while (end < names.size() && end - index < most && names.get(end).startsWith(prefix)) {
+        while (end < names.size() && end - index < limit && names.get(end).startsWith(prefix)) {
             end++;
         }
         return List.copyOf(names.subList(index, end));

@@ -44,16 +44,16 @@ public final class StreamDirectory {
 
     private final MetaStore store;
     private final NamespaceLayout layout;
-    private final StreamNodes records;
+    private final StreamNodes streams;
     private final CursorNodes cursors;
     private final Entropy entropy;
     private final Loop loop;
     private final NameLookups lookups;
 
-    public StreamDirectory(MetaStore store, NamespaceLayout layout, StreamNodes records, Entropy entropy, Loop loop) {
+    public StreamDirectory(MetaStore store, NamespaceLayout layout, StreamNodes streams, Entropy entropy, Loop loop) {
         this.store = store;
         this.layout = layout;
-        this.records = records;
+        this.streams = streams;
         this.cursors = new CursorNodes(store, layout);
         this.entropy = entropy;
         this.loop = loop;
@@ -113,10 +113,10 @@ public final class StreamDirectory {
         return change(
                         "delete stream '%s'".formatted(name),
                         () -> store.ensure(layout.trashFolder(), loop)
-                                .thenCompose(created -> records.readLinearizable(id, loop))
+                                .thenCompose(created -> streams.readLinearizable(id, loop))
                                 .thenCompose(found -> {
                                     if (found == null || !found.value().name().equals(name.value())) {
-                                        throw notCalled(name, id);
+                                        throw wrongName(name, id);
                                     }
                                     return found.value().state() == LifeState.DELETING
                                             ? loop.completed(found.value())
@@ -136,7 +136,7 @@ public final class StreamDirectory {
                 .setDeletedMs(loop.clock().millis())
                 .build()
                 .toByteArray();
-        List<Op> all = new ArrayList<>(records.writing(marked, found.version()));
+        List<Op> all = new ArrayList<>(streams.writeOps(marked, found.version()));
         all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
         all.add(new Op.Create(layout.trash(marked.id()), trash, Mode.PERSISTENT));
         all.add(NameGuard.raise(layout, name));
@@ -152,7 +152,7 @@ public final class StreamDirectory {
         return change(
                 "rename stream '%s'".formatted(name),
                 () -> guard.read()
-                        .thenCompose(read -> records.readLinearizable(id, loop))
+                        .thenCompose(read -> streams.readLinearizable(id, loop))
                         .thenCompose(found -> {
                             if (found != null
                                     && found.value().name().equals(next.value())
@@ -162,7 +162,7 @@ public final class StreamDirectory {
                             if (found == null
                                     || !isLive(found)
                                     || !found.value().name().equals(name.value())) {
-                                throw guard.inDoubt() ? inDoubt("rename", name) : notCalled(name, id);
+                                throw guard.inDoubt() ? inDoubt("rename", name) : wrongName(name, id);
                             }
                             return store.ensure(layout.nameBucket(next.bucket()), loop)
                                     .thenCompose(created -> moveName(guard, name, next, found));
@@ -170,7 +170,7 @@ public final class StreamDirectory {
     }
 
     private Promise<Void> moveName(NameGuard guard, StreamName name, StreamName next, Versioned<StreamMetadata> found) {
-        List<Op> all = new ArrayList<>(records.writing(found.value().named(next.value()), found.version()));
+        List<Op> all = new ArrayList<>(streams.writeOps(found.value().named(next.value()), found.version()));
         all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
         all.add(createName(next, found.value().id()));
         return guard.writeAndRaise(all)
@@ -206,7 +206,7 @@ public final class StreamDirectory {
                         if (refusal != null) {
                             throw guard.inDoubt() ? inDoubt("configuration", name) : refusal;
                         }
-                        return guard.writeAndRaise(records.writing(mutation.apply(found.value()), found.version()));
+                        return guard.writeAndRaise(streams.writeOps(mutation.apply(found.value()), found.version()));
                     }));
         });
     }
@@ -220,7 +220,7 @@ public final class StreamDirectory {
                         .thenCompose(read -> store.getLinearizable(layout.cursor(id, cursor), loop))
                         .thenCompose(node -> node == null
                                 ? loop.completed(guard.inDoubt())
-                                : guard.writeAndRaise(cursors.deleting(id, cursor))
+                                : guard.writeAndRaise(cursors.deleteOps(id, cursor))
                                         .thenApply(done -> true)));
     }
 
@@ -229,7 +229,7 @@ public final class StreamDirectory {
         return new StreamException.NotFound("there is no stream '%s'; create it first".formatted(name));
     }
 
-    private static StreamException notCalled(StreamName name, StreamId id) {
+    private static StreamException wrongName(StreamName name, StreamId id) {
         return new StreamException.NotFound(
                 "stream %s is not called '%s': it was deleted or renamed; look the name up again".formatted(id, name));
     }
@@ -251,12 +251,12 @@ public final class StreamDirectory {
         return new NameGuard(store, layout, name, nameVersion, loop);
     }
 
-    private <T extends @Nullable Object> Promise<T> read(String what, Supplier<Promise<T>> attempt) {
-        return MetadataRetry.run(loop, what, Outcome.NOT_APPLIED, attempt);
+    private <T extends @Nullable Object> Promise<T> read(String action, Supplier<Promise<T>> attempt) {
+        return MetadataRetry.run(loop, action, Outcome.NOT_APPLIED, attempt);
     }
 
-    private <T extends @Nullable Object> Promise<T> change(String what, Supplier<Promise<T>> attempt) {
-        return MetadataRetry.run(loop, what, Outcome.UNKNOWN, attempt);
+    private <T extends @Nullable Object> Promise<T> change(String action, Supplier<Promise<T>> attempt) {
+        return MetadataRetry.run(loop, action, Outcome.UNKNOWN, attempt);
     }
 
     private Promise<@Nullable StreamId> readName(StreamName name) {
@@ -273,7 +273,7 @@ public final class StreamDirectory {
     }
 
     private Promise<Versioned<StreamMetadata>> readLive(StreamId id) {
-        return records.readLinearizable(id, loop).thenApply(found -> {
+        return streams.readLinearizable(id, loop).thenApply(found -> {
             if (found == null || !isLive(found)) {
                 throw new StreamException.Deleted(
                         Outcome.NOT_APPLIED,

@@ -92,7 +92,7 @@ public final class StreamNodes implements StreamMetadataStore {
         } catch (StreamException tooLarge) {
             return loop.failed(tooLarge);
         }
-        List<Op> all = writing(written, expectedVersion);
+        List<Op> all = writeOps(written, expectedVersion);
         all.addAll(others);
         return loop.adopt(
                 store.multi(all, loop).thenApply(done -> new Versioned<>(written.metadata(), expectedVersion + 1)));
@@ -102,11 +102,11 @@ public final class StreamNodes implements StreamMetadataStore {
      * Returns the operations of {@link #replace}, for use in a larger transaction. Throws LimitExceeded if the metadata
      * is too large.
      */
-    List<Op> writing(StreamMetadata next, int expectedVersion) {
-        return writing(StreamMetadataFormat.write(next, segmentsMax), expectedVersion);
+    List<Op> writeOps(StreamMetadata next, int expectedVersion) {
+        return writeOps(StreamMetadataFormat.write(next, segmentsMax), expectedVersion);
     }
 
-    private List<Op> writing(Written written, int expectedVersion) {
+    private List<Op> writeOps(Written written, int expectedVersion) {
         StreamId stream = written.metadata().id();
         List<Op> all = new ArrayList<>();
         all.add(new Op.Set(
@@ -115,8 +115,9 @@ public final class StreamNodes implements StreamMetadataStore {
                 // The compare-and-set comes first, so that a conflict is reported as BAD_VERSION and not as a failure
                 // on a page.
                 expectedVersion));
-        written.made().forEach((n, page) -> all.add(new Op.Create(layout.page(stream, n), page, Mode.PERSISTENT)));
-        written.removed().forEach(n -> all.add(new Op.Delete(layout.page(stream, n), MetaStore.ANY_VERSION)));
+        written.createdPages()
+                .forEach((n, page) -> all.add(new Op.Create(layout.page(stream, n), page, Mode.PERSISTENT)));
+        written.removedPages().forEach(n -> all.add(new Op.Delete(layout.page(stream, n), MetaStore.ANY_VERSION)));
         return all;
     }
 

@@ -54,7 +54,7 @@ public final class Instances implements Ownership {
 
     private final AtomicLong holderIds = new AtomicLong();
 
-    private MetaStore.@Nullable Watch session;
+    private MetaStore.@Nullable Watch sessionWatch;
 
     private boolean closed;
 
@@ -78,10 +78,10 @@ public final class Instances implements Ownership {
      * Creates this process's node, and keeps it until {@link #close}. Fails with Unavailable if the node cannot be
      * created within {@code timeout}.
      */
-    public Promise<Void> register(Duration patience) {
+    public Promise<Void> register(Duration timeout) {
         return Async.on(loop, () -> {
-            session = store.watchSession(this::onSession, loop);
-            return createNode(patience);
+            sessionWatch = store.watchSession(this::onSession, loop);
+            return createNode(timeout);
         });
     }
 
@@ -145,13 +145,13 @@ public final class Instances implements Ownership {
                 // A node is null if its process has ended since the listing.
                 .thenApply(nodes -> nodes.stream()
                         .filter(Objects::nonNull)
-                        .map(Instances::addressIn)
+                        .map(Instances::parseAddress)
                         .distinct()
                         .sorted()
                         .toList());
     }
 
-    private static String addressIn(MetaStore.Node node) {
+    private static String parseAddress(MetaStore.Node node) {
         try {
             return InstanceRecord.parseFrom(node.data()).getAddress();
         } catch (InvalidProtocolBufferException e) {
@@ -165,8 +165,8 @@ public final class Instances implements Ownership {
     public Promise<Void> close() {
         return Async.on(loop, () -> {
             closed = true;
-            if (session != null) {
-                session.close();
+            if (sessionWatch != null) {
+                sessionWatch.close();
             }
             return store.delete(layout.instance(instanceId), MetaStore.ANY_VERSION, loop)
                     .recover(MetaException.class, expiresWithSession -> null);

@@ -138,7 +138,7 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> maintainTruncated(StreamId stream) {
-        return truncated.serve(stream, () -> upkeep.maintain(stream));
+        return truncated.process(stream, () -> upkeep.maintain(stream));
     }
 
     private Promise<Void> runRound() {

@@ -46,7 +46,7 @@ final class StreamUpkeep {
     private static final int INDIVISIBLE_SEGMENTS_MAX = 10_000;
 
     /** A rewrite adds garbage ledgers, so it is postponed if the stream would then have more than this number. */
-    private static final int GARBAGE_BACKLOG = 1_000;
+    private static final int GARBAGE_BACKLOG_MAX = 1_000;
 
     private final StreamMetadataStore store;
     private final NamespaceLayout layout;
@@ -133,8 +133,8 @@ final class StreamUpkeep {
     private Promise<Boolean> runSteps(StreamRecords records, StreamMetadata stream) {
         return attempt("recover the open segment", records, stream, abandoned::recover)
                 .thenCompose(latest -> attempt("cancel an interrupted rewrite", records, latest, this::cancelRewrite))
-                .thenCompose(
-                        latest -> attempt("set the append times of the segments", records, latest, this::dateSegments))
+                .thenCompose(latest ->
+                        attempt("set the append times of the segments", records, latest, this::correctAppendTimes))
                 .thenCompose(latest -> attempt("apply the retention", records, latest, this::applyRetention))
                 .thenCompose(latest -> attempt("free the last truncated segment", records, latest, this::freeTruncated))
                 .thenCompose(latest -> collector
@@ -144,7 +144,7 @@ final class StreamUpkeep {
 
     /** Runs one step, and completes with the metadata for the next. */
     private Promise<StreamMetadata> attempt(
-            String what,
+            String action,
             StreamRecords records,
             StreamMetadata stream,
             BiFunction<StreamRecords, StreamMetadata, Promise<StreamMetadata>> step) {
@@ -156,7 +156,7 @@ final class StreamUpkeep {
                     }
                     LOG.warn(
                             "cannot {} of stream {}, retrying later: {} stream={}",
-                            what,
+                            action,
                             stream.name(),
                             failure.toString(),
                             stream.id());
@@ -166,12 +166,12 @@ final class StreamUpkeep {
 
     // ---- retention
 
-    private Promise<StreamMetadata> dateSegments(StreamRecords records, StreamMetadata stream) {
+    private Promise<StreamMetadata> correctAppendTimes(StreamRecords records, StreamMetadata stream) {
         if (stream.config().retention().ageMax().isZero()) {
             return loop.completed(stream);
         }
         return times.corrections(stream)
-                .thenCompose(corrections -> change(records, stream, UpkeepMutations.dateSegments(corrections)));
+                .thenCompose(corrections -> change(records, stream, UpkeepMutations.setAppendTimes(corrections)));
     }
 
     /**
@@ -243,7 +243,9 @@ final class StreamUpkeep {
 
     private static boolean canRewrite(StreamMetadata stream, SegmentInfo segment) {
         int index = stream.segments().indexOf(segment);
-        return index >= 0 && index + stream.garbage().size() < GARBAGE_BACKLOG && StreamMetadataFormat.writable(stream);
+        return index >= 0
+                && index + stream.garbage().size() < GARBAGE_BACKLOG_MAX
+                && StreamMetadataFormat.writable(stream);
     }
 
     private Promise<StreamMetadata> cancelRewrite(StreamRecords records, StreamMetadata stream) {

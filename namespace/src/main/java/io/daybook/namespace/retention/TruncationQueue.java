@@ -59,7 +59,7 @@ final class TruncationQueue {
      * Runs {@code work} for a queued stream. Removes the entry if {@code work} completes with true and the stream has
      * not been truncated again meanwhile.
      */
-    Promise<Void> serve(StreamId stream, Supplier<Promise<Boolean>> work) {
+    Promise<Void> process(StreamId stream, Supplier<Promise<Boolean>> work) {
         return store.get(path(stream), loop)
                 .thenCompose(node -> work.get()
                         .thenCompose(finished ->

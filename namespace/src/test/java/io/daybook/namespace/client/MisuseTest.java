@@ -85,7 +85,7 @@ import org.junit.jupiter.api.TestFactory;
  * returned future must complete.
  *
  * <p>The methods are found by reflection, so new ones are covered automatically. A new argument type needs a line in
- * {@link #sane}.
+ * {@link #validValue}.
  */
 class MisuseTest {
     private static final Duration PATIENCE = Duration.ofSeconds(15);
@@ -100,8 +100,8 @@ class MisuseTest {
     private static Cluster connection;
     private static LedgerClient ledgers;
     private static Namespace namespace;
-    private static StreamWriter innocentWriter;
-    private static StreamReader innocentReader;
+    private static StreamWriter bystanderWriter;
+    private static StreamReader bystanderReader;
     private static LedgerWriter innocentLedger;
     private static int made;
 
@@ -117,8 +117,8 @@ class MisuseTest {
         ledgers = openLedgers();
         namespace = openNamespace(NamespaceConfig.DEFAULT);
         await(namespace.create("innocent", StreamConfig.DEFAULT));
-        innocentWriter = await(namespace.openWriter("innocent"));
-        innocentReader = await(namespace.openReader("innocent", StartPosition.head()));
+        bystanderWriter = await(namespace.openWriter("innocent"));
+        bystanderReader = await(namespace.openReader("innocent", StartPosition.head()));
         innocentLedger = await(ledgers.create(LedgerOptions.DEFAULT));
     }
 
@@ -209,7 +209,7 @@ class MisuseTest {
     // ---- arguments
 
     /** Returns a valid argument of the given type. */
-    private static Object sane(Type type, Method method) {
+    private static Object validValue(Type type, Method method) {
         if (type == String.class) {
             return method.getDeclaringClass() == Namespace.class
                     ? aStream()
@@ -223,17 +223,17 @@ class MisuseTest {
                 Map.entry(ByteBuf.class, MisuseTest::payload),
                 Map.entry(Runnable.class, () -> (Runnable) () -> {}),
                 Map.entry(LedgerId.class, MisuseTest::aLedger),
-                Map.entry(StreamId.class, () -> innocentReader.stream()),
+                Map.entry(StreamId.class, () -> bystanderReader.stream()),
                 Map.entry(LedgerOptions.class, () -> LedgerOptions.DEFAULT),
                 Map.entry(OpenOptions.class, () -> OpenOptions.DEFAULT),
                 Map.entry(StreamConfig.class, () -> StreamConfig.DEFAULT),
                 Map.entry(WriterOptions.class, () -> WriterOptions.DEFAULT),
                 Map.entry(
                         StartPosition.class,
-                        () -> StartPosition.token(new PositionToken(innocentReader.stream(), 0, 0, 0))),
+                        () -> StartPosition.token(new PositionToken(bystanderReader.stream(), 0, 0, 0))),
                 Map.entry(LogRecord.class, () -> LogRecord.of("a record")),
                 Map.entry(AppendOptions.class, () -> AppendOptions.DEFAULT),
-                Map.entry(AppendAttempt.class, () -> new AppendAttempt(innocentReader.stream(), 0, 0, 1)),
+                Map.entry(AppendAttempt.class, () -> new AppendAttempt(bystanderReader.stream(), 0, 0, 1)),
                 Map.entry(ReaderOptions.class, () -> ReaderOptions.DEFAULT),
                 Map.entry(CursorOptions.class, () -> CursorOptions.DEFAULT),
                 Map.entry(NamespaceConfig.class, () -> NamespaceConfig.DEFAULT),
@@ -249,7 +249,7 @@ class MisuseTest {
                 Map.entry(io.daybook.base.seam.Transport.class, () -> transport),
                 Map.entry(io.daybook.ledger.metadata.MetadataUri.class, cluster::uri));
         if (type instanceof ParameterizedType list && list.getRawType() == List.class) {
-            return List.of(sane(list.getActualTypeArguments()[0], method));
+            return List.of(validValue(list.getActualTypeArguments()[0], method));
         }
         if (type instanceof ParameterizedType map && map.getRawType() == Map.class) {
             return Map.of();
@@ -263,7 +263,7 @@ class MisuseTest {
     }
 
     /** Returns invalid values that a caller might pass instead of the valid value {@code like}. */
-    private static List<Object> mistakes(Type type, Object like, int depth) {
+    private static List<Object> invalidValues(Type type, Object like, int depth) {
         if (type == long.class) {
             return List.of(Long.MIN_VALUE, -1L, Long.MAX_VALUE);
         }
@@ -297,13 +297,13 @@ class MisuseTest {
             all.add(Collections.singletonMap("key", null));
             all.add(Collections.singletonMap(null, new byte[1]));
         } else if (type instanceof Class<?> record && record.isRecord() && like != null && depth < 3) {
-            all.addAll(spoilt(record, like, depth));
+            all.addAll(withInvalidComponent(record, like, depth));
         }
         return all;
     }
 
     /** Returns copies of the record {@code like} with one invalid component, as far as the constructor accepts them. */
-    private static List<Object> spoilt(Class<?> record, Object like, int depth) {
+    private static List<Object> withInvalidComponent(Class<?> record, Object like, int depth) {
         RecordComponent[] parts = record.getRecordComponents();
         List<Object> all = new ArrayList<>();
         try {
@@ -314,7 +314,7 @@ class MisuseTest {
                 values[i] = parts[i].getAccessor().invoke(like);
             }
             for (int i = 0; i < parts.length; i++) {
-                for (Object mistake : mistakes(parts[i].getGenericType(), values[i], depth + 1)) {
+                for (Object mistake : invalidValues(parts[i].getGenericType(), values[i], depth + 1)) {
                     Object[] with = values.clone();
                     with[i] = mistake;
                     try {
@@ -337,13 +337,13 @@ class MisuseTest {
         return HANDLES.keySet().stream()
                 .flatMap(type -> Stream.of(type.getDeclaredMethods())
                         .filter(method -> Modifier.isPublic(method.getModifiers()) && !method.isSynthetic())
-                        .filter(method -> !takesParts(method))
+                        .filter(method -> !takesInternals(method))
                         .sorted(Comparator.comparing(Method::toString))
                         .map(method -> DynamicTest.dynamicTest(name(method), () -> misuse(type, method))));
     }
 
     /** Returns whether the method takes internal components, for whose correctness the caller is responsible. */
-    private static boolean takesParts(Method method) {
+    private static boolean takesInternals(Method method) {
         return List.of(method.getParameterTypes()).contains(RecoveryLimits.class);
     }
 
@@ -359,9 +359,10 @@ class MisuseTest {
         List<Call> calls = new ArrayList<>();
         try {
             Type[] types = method.getGenericParameterTypes();
-            Object[] args = Stream.of(types).map(each -> sane(each, method)).toArray();
+            Object[] args =
+                    Stream.of(types).map(each -> validValue(each, method)).toArray();
             for (int i = 0; i < types.length; i++) {
-                for (Object mistake : mistakes(types[i], args[i], 0)) {
+                for (Object mistake : invalidValues(types[i], args[i], 0)) {
                     Object[] with = Stream.of(types)
                             .map(each -> each == ByteBuf.class ? payload() : null)
                             .toArray();
@@ -369,32 +370,32 @@ class MisuseTest {
                         with[k] = k == i ? mistake : with[k] != null ? with[k] : args[k];
                     }
                     calls.add(call(subject, method, with));
-                    innocentsWork(calls);
+                    assertBystandersWork(calls);
                 }
             }
 
-            Object[] right = sane(method);
+            Object[] right = validValue(method);
             Thread.currentThread().interrupt();
             calls.add(call(subject, method, right));
             assertThat(Thread.interrupted()).isTrue();
-            innocentsWork(calls);
+            assertBystandersWork(calls);
 
-            calls.add(call(subject, method, sane(method)));
+            calls.add(call(subject, method, validValue(method)));
             if (calls.get(calls.size() - 1).result instanceof CompletableFuture<?> future) {
                 future.cancel(true);
             }
-            innocentsWork(calls);
+            assertBystandersWork(calls);
 
-            Object[] onTheLoop = sane(method);
+            Object[] onTheLoop = validValue(method);
             calls.add(await(CompletableFuture.supplyAsync(() -> waitedFor(call(subject, method, onTheLoop)), loop)));
-            innocentsWork(calls);
+            assertBystandersWork(calls);
         } finally {
             subject.close();
         }
-        calls.add(call(subject, method, sane(method)));
-        innocentsWork(calls);
-        calls.forEach(Call::isAnswered);
-        innocentsWork(calls);
+        calls.add(call(subject, method, validValue(method)));
+        assertBystandersWork(calls);
+        calls.forEach(Call::assertCompleted);
+        assertBystandersWork(calls);
     }
 
     /** Blocks on the result of the call, as a carelessly written callback would. */
@@ -409,25 +410,25 @@ class MisuseTest {
         return call;
     }
 
-    private static Object[] sane(Method method) {
+    private static Object[] validValue(Method method) {
         return Stream.of(method.getGenericParameterTypes())
-                .map(each -> sane(each, method))
+                .map(each -> validValue(each, method))
                 .toArray();
     }
 
     /** One call and its result, which is a value or an exception. */
-    private record Call(String what, Object result) {
+    private record Call(String description, Object result) {
         /** Asserts that a returned future has completed, now that the handle is closed. */
-        void isAnswered() {
+        void assertCompleted() {
             if (result instanceof CompletableFuture<?> future) {
                 try {
-                    giveBack(future.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+                    useAndClose(future.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
                 } catch (CancellationException asTold) {
                     return;
                 } catch (ExecutionException failed) {
                     allowed(Futures.cause(failed));
                 } catch (TimeoutException never) {
-                    throw new AssertionError(what + " was never answered");
+                    throw new AssertionError(description + " was never answered");
                 } catch (InterruptedException unexpected) {
                     throw new AssertionError(unexpected);
                 }
@@ -440,20 +441,20 @@ class MisuseTest {
             if (!(failure instanceof RuntimeException)
                     || failure instanceof BrokenInvariantException
                     || failure instanceof RejectedExecutionException) {
-                throw new AssertionError(what + " ended with " + failure, failure);
+                throw new AssertionError(description + " ended with " + failure, failure);
             }
         }
     }
 
     private static Call call(Subject subject, Method method, Object[] args) {
-        String what =
+        String description =
                 name(method) + " with " + Stream.of(args).map(MisuseTest::text).toList();
         try {
-            return new Call(what, method.invoke(subject.handle, args));
+            return new Call(description, method.invoke(subject.handle, args));
         } catch (InvocationTargetException thrown) {
-            return new Call(what, thrown.getCause());
+            return new Call(description, thrown.getCause());
         } catch (IllegalAccessException | IllegalArgumentException unexpected) {
-            throw new AssertionError(what, unexpected);
+            throw new AssertionError(description, unexpected);
         }
     }
 
@@ -463,7 +464,7 @@ class MisuseTest {
     }
 
     /** Uses the result of a call, however odd its arguments were, and closes it. */
-    private static void giveBack(Object result) {
+    private static void useAndClose(Object result) {
         if (result instanceof Namespace odd) {
             outcome(odd.openWriter(aStream(), WriterOptions.takingOver())
                     .thenCompose(writer -> writer.append(LogRecord.of("odd"))));
@@ -490,13 +491,13 @@ class MisuseTest {
         await(future.handle((value, failure) -> true));
     }
 
-    private static void innocentsWork(List<Call> after) {
+    private static void assertBystandersWork(List<Call> after) {
         try {
             CompletableFuture<Long> entry = innocentLedger.append(payload());
             long offset =
-                    await(innocentWriter.append(LogRecord.of("still here"))).lastOffset();
-            while (innocentReader.offset() <= offset) {
-                await(innocentReader.next());
+                    await(bystanderWriter.append(LogRecord.of("still here"))).lastOffset();
+            while (bystanderReader.offset() <= offset) {
+                await(bystanderReader.next());
             }
             await(entry);
         } catch (RuntimeException | AssertionError broken) {

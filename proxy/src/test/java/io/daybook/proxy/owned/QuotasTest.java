@@ -30,10 +30,19 @@ class QuotasTest {
             for (int i = 0; i < 40; i++) {
                 // Each stream stays far below its own limit.
                 Target stream = new Target("s" + i % 4, 0, "");
-                quotas.admit(stream.by("10.0.0.1"), BYTES, () -> passed.add("first"), e -> refused.add(e.getMessage()));
+                quotas.admit(
+                        stream.withCaller("10.0.0.1"),
+                        BYTES,
+                        () -> passed.add("first"),
+                        e -> refused.add(e.getMessage()));
             }
-            quotas.admit(Target.named("s0").by("10.0.0.2"), BYTES, () -> passed.add("second"), e -> refused.add("?"));
-            quotas.admit(Target.named("s0").by("10.0.0.1"), 0, () -> passed.add("question"), e -> refused.add("?"));
+            quotas.admit(
+                    Target.named("s0").withCaller("10.0.0.2"),
+                    BYTES,
+                    () -> passed.add("second"),
+                    e -> refused.add("?"));
+            quotas.admit(
+                    Target.named("s0").withCaller("10.0.0.1"), 0, () -> passed.add("question"), e -> refused.add("?"));
         });
         world.runFor(Duration.ofMillis(1));
 
@@ -53,11 +62,11 @@ class QuotasTest {
 
         loop.execute(() -> {
             for (int i = 0; i < 1_000; i++) {
-                quotas.admit(Target.named("s").by("10.0.0.1"), BYTES, () -> {}, e -> {});
-                narrow.admit(Target.named("s").by("10.0.0.1"), BYTES, () -> {}, e -> {});
+                quotas.admit(Target.named("s").withCaller("10.0.0.1"), BYTES, () -> {}, e -> {});
+                narrow.admit(Target.named("s").withCaller("10.0.0.1"), BYTES, () -> {}, e -> {});
             }
-            quotas.admit(Target.named("t").by("10.0.0.1"), BYTES, () -> passed.add("other stream"), e -> {});
-            narrow.admit(Target.named("s").by("10.0.0.2"), BYTES, () -> passed.add("other caller"), e -> {});
+            quotas.admit(Target.named("t").withCaller("10.0.0.1"), BYTES, () -> passed.add("other stream"), e -> {});
+            narrow.admit(Target.named("s").withCaller("10.0.0.2"), BYTES, () -> passed.add("other caller"), e -> {});
         });
         world.runFor(Duration.ofMillis(1));
 

@@ -18,11 +18,11 @@ class RateLimitTest {
     private final Loop loop = world.node("proxy").loop("proxy");
     private final List<Integer> passed = new ArrayList<>();
 
-    private int offer(RateLimit pacing, int from, int count) {
+    private int offer(RateLimit limit, int from, int count) {
         int refused = 0;
         for (int i = from; i < from + count; i++) {
             int number = i;
-            refused += pacing.pass(BYTES, () -> passed.add(number)) ? 0 : 1;
+            refused += limit.admit(BYTES, () -> passed.add(number)) ? 0 : 1;
         }
         return refused;
     }
@@ -30,9 +30,9 @@ class RateLimitTest {
     @Test
     void aBurstIsAdmittedAndLaterRequestsAreDelayedInOrderOrRejected() {
         // This rate allows ten requests per second.
-        RateLimit pacing = new RateLimit(10_000, loop);
+        RateLimit limit = new RateLimit(10_000, loop);
         int[] refused = new int[1];
-        loop.execute(() -> refused[0] = offer(pacing, 0, 40));
+        loop.execute(() -> refused[0] = offer(limit, 0, 40));
         world.runFor(Duration.ofMillis(1));
         assertThat(passed).hasSize(21);
         assertThat(refused[0]).isEqualTo(9);
@@ -41,16 +41,16 @@ class RateLimitTest {
         assertThat(passed).hasSize(31).isSorted();
 
         world.runFor(Duration.ofSeconds(10));
-        assertThat(pacing.isIdle()).isTrue();
-        loop.execute(() -> refused[0] = offer(pacing, 40, 20));
+        assertThat(limit.isIdle()).isTrue();
+        loop.execute(() -> refused[0] = offer(limit, 40, 20));
         world.runFor(Duration.ofMillis(1));
         assertThat(passed).hasSize(51);
     }
 
     @Test
     void withoutARateEverythingIsAdmitted() {
-        RateLimit pacing = new RateLimit(0, loop);
-        assertThat(offer(pacing, 0, 1_000)).isZero();
+        RateLimit limit = new RateLimit(0, loop);
+        assertThat(offer(limit, 0, 1_000)).isZero();
         assertThat(passed).hasSize(1_000);
     }
 }

@@ -252,7 +252,8 @@ final class ProxyStory {
             append.sent();
             ProducerSequence number = new ProducerSequence(ProducerSequence.idOf(name), 0, sequence);
             CompletableFuture<AppendResult> answer = owned.append(
-                    new Target("s", 0, random.below(4) == 0 ? PROXIES.get(random.below(PROXIES.size())) : "").by(name),
+                    new Target("s", 0, random.below(4) == 0 ? PROXIES.get(random.below(PROXIES.size())) : "")
+                            .withCaller(name),
                     append.payloads().stream().map(LogRecord::of).toList(),
                     AppendOptions.DEFAULT.withProducer(number));
             answer.whenComplete((result, failure) -> {

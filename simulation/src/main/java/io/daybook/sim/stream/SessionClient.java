@@ -67,7 +67,7 @@ final class SessionClient {
         doubtful = false;
         String proxy = proxies.get(random.below(proxies.size()));
         SimSession session = connect.apply(
-                proxy, new Target("s", 0, unreachable).notWaiting().by("sessions"));
+                proxy, new Target("s", 0, unreachable).presumingAlive().withCaller("sessions"));
         more(session);
     }
 

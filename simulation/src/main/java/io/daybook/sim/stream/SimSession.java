@@ -82,7 +82,7 @@ final class SimSession implements Appends {
                 return;
             }
             asked = present;
-            appends = present.inOrder(target, hops);
+            appends = present.openSession(target, hops);
         }
         if (appends == null || present != asked) {
             return; // a later life knows nothing of this session

@@ -92,7 +92,7 @@ class ReusedNamesTest {
     @Test
     void aNewSessionByNameAppendsToTheNewStreamInOrder() {
         recreate();
-        Appends session = owned.inOrder(Target.named("s"), 0);
+        Appends session = owned.openSession(Target.named("s"), 0);
 
         List.of("a", "b", "c").stream()
                 .map(text -> session.append(List.of(LogRecord.of(text)), AppendOptions.DEFAULT))
@@ -104,7 +104,7 @@ class ReusedNamesTest {
 
     @Test
     void anOpenSessionReadsNoMetadata() {
-        Appends session = owned.inOrder(Target.named("s"), 0);
+        Appends session = owned.openSession(Target.named("s"), 0);
         world.await(session.append(List.of(LogRecord.of("a")), AppendOptions.DEFAULT));
         int before = world.metadataReads;
 

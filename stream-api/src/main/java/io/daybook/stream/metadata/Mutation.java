@@ -19,15 +19,15 @@ public interface Mutation {
 
     /** Returns the failure that prevents this change on {@code metadata}, or null if the change is allowed. */
     @Nullable
-    StreamException refusal(StreamMetadata record);
+    StreamException refusal(StreamMetadata metadata);
 
     /**
      * Returns whether {@code metadata} already shows the effect of this change, regardless of which process made it.
      */
-    boolean done(StreamMetadata record);
+    boolean done(StreamMetadata metadata);
 
     /** Returns the changed metadata. */
-    StreamMetadata apply(StreamMetadata record);
+    StreamMetadata apply(StreamMetadata metadata);
 
     /** Returns true if {@link #done} may be used only after this process's own write had an unknown outcome. */
     default boolean doneOnlyIfAmbiguous() {

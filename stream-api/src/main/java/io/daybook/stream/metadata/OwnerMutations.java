@@ -26,19 +26,19 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     public Mutation claim() {
         return new Change("claim", true, this::isOwner, r -> ownedBy(r, self)) {
             @Override
-            public @Nullable StreamException refusal(StreamMetadata record) {
-                StreamException ended = endedRefusal(record);
-                if (ended != null || record.epoch() == epoch - 1) {
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                StreamException ended = endedRefusal(metadata);
+                if (ended != null || metadata.epoch() == epoch - 1) {
                     return ended;
                 }
-                return lost(record);
+                return ownershipLost(metadata);
             }
         };
     }
 
     /** Adds a prepared segment in state NEXT, in which the writer will continue after the next roll. */
     public Mutation addNext(long seq, LedgerId ledger, long nowMillis) {
-        return owned(
+        return requiringOwnership(
                 "add-next",
                 r -> hasSegment(r, seq, ledger),
                 r -> r.with(next -> {
@@ -49,13 +49,13 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Adds an open segment to a stream that has none. */
     public Mutation openSegment(long seq, LedgerId ledger, long startOffset, long nowMillis) {
-        return owned(
+        return requiringOwnership(
                 "open-segment", r -> hasSegment(r, seq, ledger), r -> opened(r, seq, ledger, startOffset, nowMillis));
     }
 
     /** Records a roll: closes the old segment, and opens its prepared successor. */
     public Mutation completeRoll(SegmentEnding old, long nextSeq, TailState tail, long nowMillis) {
-        return owned(
+        return requiringOwnership(
                 "complete-roll",
                 r -> {
                     @Nullable SegmentInfo next = r.segment(nextSeq);
@@ -70,7 +70,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Closes the old segment and adds a new open one, in a single write. */
     public Mutation replaceSegment(SegmentEnding old, long seq, LedgerId ledger, TailState tail, long nowMillis) {
-        return owned("replace-segment", r -> hasSegment(r, seq, ledger), r -> {
+        return requiringOwnership("replace-segment", r -> hasSegment(r, seq, ledger), r -> {
             // An empty old segment can be dropped even if it is the only one, because the same write adds its
             // successor.
             StreamMetadata without = r.with(next -> {
@@ -88,7 +88,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Records the recovered ends of the segments that the previous owner left open. */
     public Mutation finishRecovery(List<SegmentEnding> endings, TailState tail, long sealedOffset, long nowMillis) {
-        return owned(
+        return requiringOwnership(
                 "finish-recovery",
                 r -> r.unended().isEmpty() && (sealedOffset < 0 || r.state() == LifeState.SEALED),
                 r -> {
@@ -104,10 +104,10 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
      * @param keepUnended true to leave the OPEN and NEXT segments unchanged, so that the next owner recovers them
      */
     public Mutation release(@Nullable SegmentEnding last, TailState tail, boolean keepUnended, long nowMillis) {
-        return leaving(
+        return endingOwnership(
                 "release",
                 r -> r.epoch() >= epoch && !isOwner(r),
-                r -> ownedBy(keepUnended ? r : left(r, last, tail, nowMillis), null));
+                r -> ownedBy(keepUnended ? r : withSegmentsClosed(r, last, tail, nowMillis), null));
     }
 
     /**
@@ -116,16 +116,17 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
      * @param last the end of the open segment, or null if there is none
      */
     public Mutation seal(@Nullable SegmentEnding last, TailState tail, long nowMillis) {
-        return leaving(
+        return endingOwnership(
                 "seal",
                 r -> r.state() == LifeState.SEALED,
-                r -> sealed(left(r, last, tail, nowMillis), tail.nextOffset()));
+                r -> sealed(withSegmentsClosed(r, last, tail, nowMillis), tail.nextOffset()));
     }
 
     /**
      * Returns the metadata with the prepared segment dropped and, if {@code last} is given, the open segment closed.
      */
-    private StreamMetadata left(StreamMetadata r, @Nullable SegmentEnding last, TailState tail, long nowMillis) {
+    private StreamMetadata withSegmentsClosed(
+            StreamMetadata r, @Nullable SegmentEnding last, TailState tail, long nowMillis) {
         StreamMetadata without = r.with(next -> {
             for (SegmentInfo segment : r.segments()) {
                 if (segment.state() == SegmentInfo.State.NEXT) {
@@ -154,69 +155,71 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     /**
      * Returns the failure that prevents this owner from changing {@code metadata}, or null if it still owns the stream.
      */
-    public @Nullable StreamException ownerRefusal(StreamMetadata record) {
-        if (record.state() == LifeState.DELETING) {
+    public @Nullable StreamException ownerRefusal(StreamMetadata metadata) {
+        if (metadata.state() == LifeState.DELETING) {
             return new StreamException.Deleted(
-                    Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(record.name()));
+                    Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()));
         }
-        return isOwner(record) ? null : lost(record);
+        return isOwner(metadata) ? null : ownershipLost(metadata);
     }
 
     /**
      * Compares the owner too, not just the epoch. If this claim has failed, another claim may have won the same epoch,
      * even one from this process.
      */
-    private boolean isOwner(StreamMetadata record) {
-        return record.epoch() == epoch && self.equals(record.owner());
+    private boolean isOwner(StreamMetadata metadata) {
+        return metadata.epoch() == epoch && self.equals(metadata.owner());
     }
 
-    private StreamException lost(StreamMetadata record) {
-        @Nullable StreamOwner owner = record.owner();
+    private StreamException ownershipLost(StreamMetadata metadata) {
+        @Nullable StreamOwner owner = metadata.owner();
         return new StreamException.OwnershipLost(
                 Outcome.NOT_APPLIED,
                 owner,
-                owner == null && record.epoch() == epoch
+                owner == null && metadata.epoch() == epoch
                         ? "stream %s: epoch %d of this writer has ended, because the writer released the stream or lost its metadata session; open a new writer to continue"
-                                .formatted(record.name(), epoch)
+                                .formatted(metadata.name(), epoch)
                         : "stream %s: epoch %d of this writer has ended, epoch %d belongs to %s; open a new writer to continue"
                                 .formatted(
-                                        record.name(),
+                                        metadata.name(),
                                         epoch,
-                                        record.epoch(),
+                                        metadata.epoch(),
                                         owner == null ? "a writer that has closed since" : owner));
     }
 
     /**
      * Returns the failure for a sealed or deleted stream, which can no longer be owned, or null for an active stream.
      */
-    public static @Nullable StreamException endedRefusal(StreamMetadata record) {
-        return switch (record.state()) {
+    public static @Nullable StreamException endedRefusal(StreamMetadata metadata) {
+        return switch (metadata.state()) {
             case ACTIVE -> null;
             case SEALED ->
                 new StreamException.SealedStream(
-                        "stream %s is sealed at offset %d".formatted(record.name(), record.sealedOffset()));
+                        "stream %s is sealed at offset %d".formatted(metadata.name(), metadata.sealedOffset()));
             case DELETING ->
-                new StreamException.Deleted(Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(record.name()));
+                new StreamException.Deleted(
+                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()));
         };
     }
 
-    private Mutation owned(String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
+    private Mutation requiringOwnership(
+            String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
         return new Change(name, false, done, apply) {
             @Override
-            public @Nullable StreamException refusal(StreamMetadata record) {
-                return name.equals("finish-recovery") && record.state() == LifeState.SEALED && done.test(record)
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                return name.equals("finish-recovery") && metadata.state() == LifeState.SEALED && done.test(metadata)
                         ? null
-                        : ownerRefusal(record);
+                        : ownerRefusal(metadata);
             }
         };
     }
 
     /** Creates a change that ends the ownership. It is not rejected if it finds its own effect already applied. */
-    private Mutation leaving(String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
+    private Mutation endingOwnership(String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
         return new Change(name, false, done, apply) {
             @Override
-            public @Nullable StreamException refusal(StreamMetadata record) {
-                return done(record) ? null : ownerRefusal(record);
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                return done(metadata) ? null : ownerRefusal(metadata);
             }
         };
     }
@@ -260,13 +263,13 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         }
 
         @Override
-        public final boolean done(StreamMetadata record) {
-            return done.test(record);
+        public final boolean done(StreamMetadata metadata) {
+            return done.test(metadata);
         }
 
         @Override
-        public final StreamMetadata apply(StreamMetadata record) {
-            return apply.apply(record);
+        public final StreamMetadata apply(StreamMetadata metadata) {
+            return apply.apply(metadata);
         }
 
         @Override

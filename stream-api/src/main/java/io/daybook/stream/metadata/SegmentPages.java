@@ -20,7 +20,7 @@ final class SegmentPages {
      * The result of a split: the content of the stream's node, the new pages by number, and the numbers of the pages to
      * delete.
      */
-    record Split(StreamRecord record, Map<Integer, SegmentPage> made, List<Integer> removed) {}
+    record Split(StreamRecord record, Map<Integer, SegmentPage> created, List<Integer> removed) {}
 
     private SegmentPages() {}
 
@@ -29,20 +29,22 @@ final class SegmentPages {
         if (pages.isEmpty()) {
             return record;
         }
-        StreamRecord.Builder whole = record.toBuilder().clearSegments();
+        StreamRecord.Builder joined = record.toBuilder().clearSegments();
         for (int i = 0; i < pages.size(); i++) {
             PageReference page = record.getPages(i);
-            List<SegmentDescriptor> held = pages.get(i).getSegmentsList();
+            List<SegmentDescriptor> pageSegments = pages.get(i).getSegmentsList();
             Check.argument(
-                    page.getCount() == held.size() && page.getSkip() >= 0 && page.getSkip() < held.size(),
+                    page.getCount() == pageSegments.size()
+                            && page.getSkip() >= 0
+                            && page.getSkip() < pageSegments.size(),
                     "page %s has %s segments, but its reference skips %s of %s",
                     page.getN(),
-                    held.size(),
+                    pageSegments.size(),
                     page.getSkip(),
                     page.getCount());
-            whole.addAllSegments(held.subList(page.getSkip(), held.size()));
+            joined.addAllSegments(pageSegments.subList(page.getSkip(), pageSegments.size()));
         }
-        return whole.addAllSegments(record.getSegmentsList()).build();
+        return joined.addAllSegments(record.getSegmentsList()).build();
     }
 
     /**
@@ -53,44 +55,47 @@ final class SegmentPages {
      * @param next the new metadata, with its complete segment list
      * @param segmentsMax how many segments the stream's node lists before the older half moves to a page
      */
-    static Split split(StreamRecord before, StreamRecord next, int most) {
+    static Split split(StreamRecord before, StreamRecord next, int segmentsMax) {
         List<SegmentDescriptor> all = next.getSegmentsList();
         StreamRecord.Builder record = next.toBuilder().clearSegments().clearPages();
-        Map<Integer, SegmentPage> made = new TreeMap<>();
+        Map<Integer, SegmentPage> created = new TreeMap<>();
         List<Integer> removed = new ArrayList<>();
-        int heldTo = 0;
+        int pageEnd = 0;
         int from = 0;
         for (PageReference page : before.getPagesList()) {
-            int heldFrom = heldTo;
-            heldTo += page.getCount() - page.getSkip();
-            List<SegmentDescriptor> held = before.getSegmentsList().subList(heldFrom, heldTo);
+            int pageStart = pageEnd;
+            pageEnd += page.getCount() - page.getSkip();
+            List<SegmentDescriptor> pageSegments = before.getSegmentsList().subList(pageStart, pageEnd);
             int to = from;
             while (to < all.size()
-                    && all.get(to).getSeq() <= held.get(held.size() - 1).getSeq()) {
+                    && all.get(to).getSeq()
+                            <= pageSegments.get(pageSegments.size() - 1).getSeq()) {
                 to++;
             }
-            List<SegmentDescriptor> left = all.subList(from, to);
+            List<SegmentDescriptor> remaining = all.subList(from, to);
             from = to;
-            if (!left.isEmpty() && left.equals(held.subList(held.size() - left.size(), held.size()))) {
-                record.addPages(page.toBuilder().setSkip(page.getCount() - left.size()));
+            if (!remaining.isEmpty()
+                    && remaining.equals(
+                            pageSegments.subList(pageSegments.size() - remaining.size(), pageSegments.size()))) {
+                record.addPages(page.toBuilder().setSkip(page.getCount() - remaining.size()));
                 continue;
             }
             removed.add(page.getN());
-            if (!left.isEmpty()) {
-                add(left, record, made);
+            if (!remaining.isEmpty()) {
+                addPage(remaining, record, created);
             }
         }
-        while (all.size() - from > most) {
-            add(all.subList(from, from + most / 2), record, made);
-            from += most / 2;
+        while (all.size() - from > segmentsMax) {
+            addPage(all.subList(from, from + segmentsMax / 2), record, created);
+            from += segmentsMax / 2;
         }
         // Format 2 makes older releases reject the metadata, instead of silently missing the pages.
         record.setFormat(record.getPagesCount() == 0 ? 1 : 2);
-        return new Split(record.addAllSegments(all.subList(from, all.size())).build(), made, removed);
+        return new Split(record.addAllSegments(all.subList(from, all.size())).build(), created, removed);
     }
 
-    private static void add(
-            List<SegmentDescriptor> segments, StreamRecord.Builder record, Map<Integer, SegmentPage> made) {
+    private static void addPage(
+            List<SegmentDescriptor> segments, StreamRecord.Builder record, Map<Integer, SegmentPage> created) {
         int n = record.getLastPage() + 1;
         SegmentDescriptor last = segments.get(segments.size() - 1);
         record.setLastPage(n)
@@ -104,6 +109,6 @@ final class SegmentPages {
                         .setBytes(segments.stream()
                                 .mapToLong(SegmentDescriptor::getBytes)
                                 .sum()));
-        made.put(n, SegmentPage.newBuilder().addAllSegments(segments).build());
+        created.put(n, SegmentPage.newBuilder().addAllSegments(segments).build());
     }
 }

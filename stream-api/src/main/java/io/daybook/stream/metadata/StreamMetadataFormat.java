@@ -65,7 +65,8 @@ public final class StreamMetadataFormat {
      * @param createdPages the contents of the pages to create, by page number
      * @param removedPages the numbers of the pages to delete
      */
-    public record Written(StreamMetadata metadata, byte[] record, Map<Integer, byte[]> made, List<Integer> removed) {}
+    public record Written(
+            StreamMetadata metadata, byte[] record, Map<Integer, byte[]> createdPages, List<Integer> removedPages) {}
 
     /** Decodes metadata without pages. Throws the same exceptions as {@link #decode(byte[], List)}. */
     public static StreamMetadata decode(byte[] record) {
@@ -82,12 +83,12 @@ public final class StreamMetadataFormat {
 
     /** Parses the content of a stream's node. Throws Corrupt for invalid data. */
     public static StreamRecord parse(byte[] record) {
-        return readable(() -> StreamRecord.parseFrom(record));
+        return decodeOrThrow(() -> StreamRecord.parseFrom(record));
     }
 
     /** Decodes a parsed node together with its pages. Throws the same exceptions as {@link #decode(byte[], List)}. */
     public static StreamMetadata decode(StreamRecord message, List<SegmentPage> pages) {
-        return readable(() -> {
+        return decodeOrThrow(() -> {
             if (message.getFormat() > FORMAT_MAX) {
                 throw new StreamException.Unsupported(
                         "the metadata of stream %s has format %d, but this release reads only formats 1 and 2"
@@ -117,16 +118,16 @@ public final class StreamMetadataFormat {
 
     /** Parses the content of a page. Throws Corrupt for invalid data. */
     public static SegmentPage page(byte[] page) {
-        return readable(() -> SegmentPage.parseFrom(page));
+        return decodeOrThrow(() -> SegmentPage.parseFrom(page));
     }
 
-    private interface Reading<T> {
+    private interface Decoder<T> {
         T read() throws InvalidProtocolBufferException;
     }
 
-    private static <T> T readable(Reading<T> reading) {
+    private static <T> T decodeOrThrow(Decoder<T> decoder) {
         try {
-            return reading.read();
+            return decoder.read();
         } catch (InvalidProtocolBufferException
                 | IllegalArgumentException
                 | ArithmeticException
@@ -160,9 +161,9 @@ public final class StreamMetadataFormat {
                 .clearSegments()
                 .addAllSegments(whole.getSegmentsList())
                 .build();
-        Map<Integer, byte[]> made = new TreeMap<>();
-        split.made().forEach((n, page) -> made.put(n, page.toByteArray()));
-        return new Written(metadata.with(next -> next.stored = stored), record, made, split.removed());
+        Map<Integer, byte[]> createdPages = new TreeMap<>();
+        split.created().forEach((n, page) -> createdPages.put(n, page.toByteArray()));
+        return new Written(metadata.with(next -> next.stored = stored), record, createdPages, split.removed());
     }
 
     private static StreamMetadata decode(StreamRecord message) {
@@ -201,7 +202,7 @@ public final class StreamMetadataFormat {
 
     private static StreamRecord message(StreamMetadata metadata) {
         StreamRecord stored = metadata.stored();
-        StreamRecord.Builder to = stored.toBuilder()
+        StreamRecord.Builder builder = stored.toBuilder()
                 .setStreamId(metadata.id().value())
                 .setName(metadata.name())
                 .setCreatedMs(metadata.createdMillis())
@@ -224,34 +225,34 @@ public final class StreamMetadataFormat {
                 .clearGarbage();
         @Nullable StreamOwner owner = metadata.owner();
         if (owner == null) {
-            to.clearOwner();
+            builder.clearOwner();
         } else {
             // Unknown fields are preserved only while the owner stays the same.
             OwnerRecord before = stored.getOwner();
             OwnerRecord.Builder same =
                     before.getInstanceId().equals(owner.instanceId()) ? before.toBuilder() : OwnerRecord.newBuilder();
-            to.setOwner(same.setInstanceId(owner.instanceId())
+            builder.setOwner(same.setInstanceId(owner.instanceId())
                     .setAddress(owner.address())
                     .setSinceMs(owner.sinceMillis()));
         }
         if (metadata.sealedOffset() >= 0) {
-            to.setSealedOffset(metadata.sealedOffset());
+            builder.setSealedOffset(metadata.sealedOffset());
         }
         Map<Long, SegmentDescriptor> known = new TreeMap<>();
         stored.getSegmentsList().forEach(descriptor -> known.put(descriptor.getSeq(), descriptor));
         for (SegmentInfo segment : metadata.segments()) {
-            to.addSegments(
+            builder.addSegments(
                     descriptor(segment, known.getOrDefault(segment.seq(), SegmentDescriptor.getDefaultInstance())));
         }
         Map<Long, io.daybook.stream.metadata.proto.GarbageLedger> knownGarbage = new TreeMap<>();
         stored.getGarbageList().forEach(g -> knownGarbage.put(g.getLedgerId(), g));
         for (GarbageLedger entry : metadata.garbage()) {
-            to.addGarbage(knownGarbage.getOrDefault(entry.ledger().value(), NEW_GARBAGE).toBuilder()
+            builder.addGarbage(knownGarbage.getOrDefault(entry.ledger().value(), NEW_GARBAGE).toBuilder()
                     .setLedgerId(entry.ledger().value())
                     .setNotBeforeMs(entry.notBeforeMillis())
                     .setClosed(entry.closed()));
         }
-        return to.build();
+        return builder.build();
     }
 
     private static SegmentInfo segment(SegmentDescriptor d) {
@@ -282,7 +283,7 @@ public final class StreamMetadataFormat {
     }
 
     private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
-        SegmentDescriptor.Builder to = stored.toBuilder()
+        SegmentDescriptor.Builder builder = stored.toBuilder()
                 .setSeq(segment.seq())
                 .setLedgerId(segment.ledger().value())
                 .setEpoch(segment.epoch())
@@ -302,14 +303,14 @@ public final class StreamMetadataFormat {
                 .setAppendedByMs(segment.appendedByMillis())
                 .setControlBytes(segment.controlBytes());
         if (segment.startOffset() != SegmentInfo.UNKNOWN) {
-            to.setStartOffset(segment.startOffset());
+            builder.setStartOffset(segment.startOffset());
         }
         if (segment.ended()) {
-            to.setEndOffset(segment.endOffset())
+            builder.setEndOffset(segment.endOffset())
                     .setLastEntry(segment.lastEntry())
                     .setClosedBy(segment.closedByRecovery() ? ClosedBy.BY_RECOVERY : ClosedBy.BY_WRITER);
         }
-        return to;
+        return builder;
     }
 
     /**
@@ -317,7 +318,7 @@ public final class StreamMetadataFormat {
      * {@code stored}.
      */
     public static StreamSettings settings(StreamConfig config, StreamSettings stored) {
-        StreamSettings.Builder to = stored.toBuilder()
+        StreamSettings.Builder builder = stored.toBuilder()
                 .setEnsemble(config.replication().ensemble())
                 .setWriteQuorum(config.replication().writeQuorum())
                 .setAckQuorum(config.replication().ackQuorum())
@@ -334,9 +335,9 @@ public final class StreamMetadataFormat {
                 .setMaxBatchBytes(config.batchSizeMax().bytes())
                 .setRequireFence(config.fenceRequired());
         if (stored.hasRetention() || !config.retention().equals(Retention.FOREVER)) {
-            to.setRetention(retention(config.retention(), stored.getRetention()));
+            builder.setRetention(retention(config.retention(), stored.getRetention()));
         }
-        return to.build();
+        return builder.build();
     }
 
     private static RetentionPolicy.Builder retention(Retention retention, RetentionPolicy stored) {

@@ -27,16 +27,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: belongs to one loop.
  */
 public final class StreamRecords {
-    private static final long PAUSE_NANOS_MIN = 20_000_000;
-    private static final long PAUSE_NANOS_MAX = 1_000_000_000;
+    private static final long BACKOFF_NANOS_MIN = 20_000_000;
+    private static final long BACKOFF_NANOS_MAX = 1_000_000_000;
 
     private final StreamMetadataStore store;
     private final StreamId stream;
     private final ConditionalWrite conditionalWrite;
     private final Loop loop;
     // The metadata that this object has last read or written.
-    private @Nullable Versioned<StreamMetadata> seen;
-    private long seenSession;
+    private @Nullable Versioned<StreamMetadata> cachedMetadata;
+    private long cachedSession;
 
     /** Replaces the metadata if it has the expected version, with the contract of {@link StreamMetadataStore#replace}. */
     public interface ConditionalWrite {
@@ -60,9 +60,9 @@ public final class StreamRecords {
      * Unavailable after {@code deadline}.
      */
     public Promise<StreamMetadata> read(Deadline deadline) {
-        Promise<StreamMetadata> answer = loop.promise();
-        new Run(null, deadline, () -> true, answer).start();
-        return answer;
+        Promise<StreamMetadata> result = loop.promise();
+        new Operation(null, deadline, () -> true, result).start();
+        return result;
     }
 
     /**
@@ -70,10 +70,10 @@ public final class StreamRecords {
      * or LimitExceeded. Fails with Unavailable and an unknown outcome once {@code deadline} has passed or
      * {@code keepRetrying} returns false.
      */
-    public Promise<StreamMetadata> change(Mutation mutation, Deadline deadline, BooleanSupplier wanted) {
-        Promise<StreamMetadata> answer = loop.promise();
-        new Run(mutation, deadline, wanted, answer).startFromSeen(mutation);
-        return answer;
+    public Promise<StreamMetadata> change(Mutation mutation, Deadline deadline, BooleanSupplier keepRetrying) {
+        Promise<StreamMetadata> result = loop.promise();
+        new Operation(mutation, deadline, keepRetrying, result).startFromCache(mutation);
+        return result;
     }
 
     /** Calls {@code changed} soon after the metadata has changed. Spurious calls are possible. */
@@ -83,52 +83,56 @@ public final class StreamRecords {
 
     /** Returns the cached metadata, unless it is from an earlier session: after a restore, its version can repeat. */
     private @Nullable Versioned<StreamMetadata> cached() {
-        return seenSession == store.sessionId() ? seen : null;
+        return cachedSession == store.sessionId() ? cachedMetadata : null;
     }
 
     private void cache(Versioned<StreamMetadata> metadata, long session) {
-        seen = metadata;
-        seenSession = session;
+        cachedMetadata = metadata;
+        cachedSession = session;
     }
 
     /** One read or change, with its retries. */
-    private final class Run {
+    private final class Operation {
         private final @Nullable Mutation mutation;
         private final Deadline deadline;
-        private final BooleanSupplier wanted;
-        private final Promise<StreamMetadata> answer;
+        private final BooleanSupplier keepRetrying;
+        private final Promise<StreamMetadata> result;
 
         // Whether a write of this operation had an unknown outcome.
         private boolean ambiguous;
-        private long pauseNanos = PAUSE_NANOS_MIN;
+        private long backoffNanos = BACKOFF_NANOS_MIN;
 
-        Run(@Nullable Mutation mutation, Deadline deadline, BooleanSupplier wanted, Promise<StreamMetadata> answer) {
+        Operation(
+                @Nullable Mutation mutation,
+                Deadline deadline,
+                BooleanSupplier keepRetrying,
+                Promise<StreamMetadata> result) {
             this.mutation = mutation;
             this.deadline = deadline;
-            this.wanted = wanted;
-            this.answer = answer;
+            this.keepRetrying = keepRetrying;
+            this.result = result;
         }
 
-        void startFromSeen(Mutation wish) {
+        void startFromCache(Mutation toApply) {
             Versioned<StreamMetadata> known = cached();
-            if (known == null || wish.done(known.value()) || wish.refusal(known.value()) != null) {
+            if (known == null || toApply.done(known.value()) || toApply.refusal(known.value()) != null) {
                 start();
             } else {
-                write(wish, known);
+                write(toApply, known);
             }
         }
 
         void start() {
             long session = store.sessionId();
             Promise<@Nullable Versioned<StreamMetadata>> read = store.readLinearizable(stream, loop);
-            Futures.whenDone(read, loop, (found, failed) -> {
-                if (failed != null) {
-                    pause(failed);
+            Futures.whenDone(read, loop, (found, failure) -> {
+                if (failure != null) {
+                    retryOrFail(failure);
                     return;
                 }
                 if (found == null) {
-                    seen = null;
-                    answer.completeExceptionally(new StreamException.Deleted(
+                    cachedMetadata = null;
+                    result.completeExceptionally(new StreamException.Deleted(
                             Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(stream)));
                 } else {
                     Versioned<StreamMetadata> known = cached();
@@ -142,79 +146,79 @@ public final class StreamRecords {
         }
 
         private void onRead(Versioned<StreamMetadata> found) {
-            StreamMetadata record = found.value();
+            StreamMetadata current = found.value();
             if (mutation == null) {
-                answer.complete(record);
+                result.complete(current);
                 return;
             }
-            if ((ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(record)) {
+            if ((ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(current)) {
                 @Nullable
                 // The change is applied, but this process may have lost the ownership since.
-                StreamException lost = mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(record);
+                StreamException lost = mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(current);
                 if (lost == null) {
-                    answer.complete(record);
+                    result.complete(current);
                 } else {
-                    answer.completeExceptionally(lost);
+                    result.completeExceptionally(lost);
                 }
                 return;
             }
-            @Nullable StreamException refusal = mutation.refusal(record);
+            @Nullable StreamException refusal = mutation.refusal(current);
             if (refusal != null) {
-                answer.completeExceptionally(refusal);
+                result.completeExceptionally(refusal);
                 return;
             }
             write(mutation, found);
         }
 
-        private void write(Mutation wish, Versioned<StreamMetadata> found) {
+        private void write(Mutation toApply, Versioned<StreamMetadata> found) {
             StreamMetadata next;
             try {
-                next = wish.apply(found.value());
+                next = toApply.apply(found.value());
             } catch (RuntimeException broken) {
                 // For example, the metadata was restored from a backup and the change does not fit it.
-                seen = null;
-                answer.completeExceptionally(new StreamException.Corrupt(
+                cachedMetadata = null;
+                result.completeExceptionally(new StreamException.Corrupt(
                         "cannot apply %s to the metadata of stream %s: %s"
-                                .formatted(wish.name(), found.value().name(), broken.getMessage()),
+                                .formatted(toApply.name(), found.value().name(), broken.getMessage()),
                         broken));
                 return;
             }
             long session = store.sessionId();
             // The cache is invalid until the outcome of the write is known.
-            seen = null;
-            Futures.whenDone(conditionalWrite.replace(next, found.version()), loop, (written, failed) -> {
+            cachedMetadata = null;
+            Futures.whenDone(conditionalWrite.replace(next, found.version()), loop, (written, failure) -> {
                 if (written != null) {
                     cache(written, session);
-                    answer.complete(written.value());
-                } else if (failed instanceof MetaException meta) {
+                    result.complete(written.value());
+                } else if (failure instanceof MetaException meta) {
                     switch (meta.kind()) {
                         case BAD_VERSION, NO_NODE -> start();
                         default -> {
                             ambiguous |= meta.kind() == MetaException.Kind.AMBIGUOUS;
-                            pause(meta);
+                            retryOrFail(meta);
                         }
                     }
                 } else {
-                    answer.completeExceptionally(failed == null ? new IllegalStateException("no response") : failed);
+                    result.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
                 }
             });
         }
 
-        private void pause(Throwable failed) {
-            boolean hopeless = !(failed instanceof MetaException meta)
+        private void retryOrFail(Throwable failure) {
+            boolean permanent = !(failure instanceof MetaException meta)
                     || meta.kind() == MetaException.Kind.REFUSED
                     || meta.kind() == MetaException.Kind.NO_NODE;
-            if (hopeless && failed instanceof StreamException) {
-                answer.completeExceptionally(failed);
-            } else if (hopeless || deadline.expired(loop.clock()) || !wanted.getAsBoolean()) {
-                answer.completeExceptionally(new StreamException.Unavailable(
+            if (permanent && failure instanceof StreamException) {
+                result.completeExceptionally(failure);
+            } else if (permanent || deadline.expired(loop.clock()) || !keepRetrying.getAsBoolean()) {
+                result.completeExceptionally(new StreamException.Unavailable(
                         mutation == null ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
                         "%s failed on the metadata of stream %s: %s"
-                                .formatted(mutation == null ? "a read" : mutation.name(), stream, failed.getMessage()),
-                        failed));
+                                .formatted(mutation == null ? "a read" : mutation.name(), stream, failure.getMessage()),
+                        failure));
             } else {
-                loop.schedule(pauseNanos, this::start);
-                pauseNanos = Math.min(PAUSE_NANOS_MAX, pauseNanos * 2);
+                loop.schedule(backoffNanos, this::start);
+                backoffNanos = Math.min(BACKOFF_NANOS_MAX, backoffNanos * 2);
             }
         }
     }

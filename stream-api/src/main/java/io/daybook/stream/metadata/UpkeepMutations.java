@@ -120,7 +120,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /** Sets {@link SegmentInfo#appendedByMillis} of the ended segments whose numbers are the keys of {@code times}. */
-    public static Mutation dateSegments(Map<Long, Long> times) {
+    public static Mutation setAppendTimes(Map<Long, Long> times) {
         UnaryOperator<StreamMetadata> change = r -> r.with(next -> next.segments.replaceAll(segment -> {
             Long millis = times.get(segment.seq());
             return millis == null ? segment : segment.appendedBy(millis);
@@ -174,23 +174,25 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         return new Upkeep(
                 "force-close",
                 r -> r.segments().stream().anyMatch(s -> s.seq() == seq && s.state() == SegmentInfo.State.LOST),
-                r -> r.with(next -> giveUp(seq, r, next, nowMillis))) {
+                r -> r.with(next -> markLost(seq, r, next, nowMillis))) {
             @Override
-            public @Nullable StreamException refusal(StreamMetadata record) {
-                SegmentInfo segment = record.segment(seq);
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                SegmentInfo segment = metadata.segment(seq);
                 if (segment != null && segment.state() != SegmentInfo.State.NEXT) {
-                    return super.refusal(record);
+                    return super.refusal(metadata);
                 }
                 return new StreamException.NotFound("stream %s has no segment %d that was written; it has %s"
                         .formatted(
-                                record.name(),
+                                metadata.name(),
                                 seq,
-                                record.segments().stream().map(SegmentInfo::seq).toList()));
+                                metadata.segments().stream()
+                                        .map(SegmentInfo::seq)
+                                        .toList()));
             }
         };
     }
 
-    private static void giveUp(long seq, StreamMetadata r, StreamMetadata.Draft next, long nowMillis) {
+    private static void markLost(long seq, StreamMetadata r, StreamMetadata.Draft next, long nowMillis) {
         for (SegmentInfo segment : r.segments()) {
             if (segment.seq() != seq) {
                 continue;
@@ -222,13 +224,13 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     public static Mutation configure(StreamConfig before, StreamConfig after) {
         return new Upkeep("configure", r -> r.config().equals(after), r -> r.with(next -> next.config = after)) {
             @Override
-            public @Nullable StreamException refusal(StreamMetadata record) {
-                if (record.config().equals(before) || record.config().equals(after)) {
-                    return super.refusal(record);
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                if (metadata.config().equals(before) || metadata.config().equals(after)) {
+                    return super.refusal(metadata);
                 }
                 return new StreamException.Invalid(
                         "another request has changed the configuration of stream %s; read it again and retry"
-                                .formatted(record.name()));
+                                .formatted(metadata.name()));
             }
         };
     }
@@ -250,21 +252,21 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         }
 
         @Override
-        public @Nullable StreamException refusal(StreamMetadata record) {
-            return record.state() == LifeState.DELETING
+        public @Nullable StreamException refusal(StreamMetadata metadata) {
+            return metadata.state() == LifeState.DELETING
                     ? new StreamException.Deleted(
-                            Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(record.name()))
+                            Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()))
                     : null;
         }
 
         @Override
-        public boolean done(StreamMetadata record) {
-            return effect.test(record);
+        public boolean done(StreamMetadata metadata) {
+            return effect.test(metadata);
         }
 
         @Override
-        public StreamMetadata apply(StreamMetadata record) {
-            return change.apply(record);
+        public StreamMetadata apply(StreamMetadata metadata) {
+            return change.apply(metadata);
         }
     }
 }

@@ -114,8 +114,8 @@ class StreamMetadataFormatTest {
     /** Writes metadata and reads it back. {@code nodes} holds the pages, as the metadata store would. */
     private static StreamMetadata store(StreamMetadata record, Map<Integer, byte[]> nodes) {
         Written written = StreamMetadataFormat.write(record, 4);
-        nodes.putAll(written.made());
-        nodes.keySet().removeAll(written.removed());
+        nodes.putAll(written.createdPages());
+        nodes.keySet().removeAll(written.removedPages());
         List<Integer> numbers = StreamMetadataFormat.pages(written.record());
         assertThat(numbers)
                 .as("only what the record names is there")

@@ -19,14 +19,14 @@ import org.slf4j.LoggerFactory;
  */
 final class Balancer {
     private static final Logger LOG = LoggerFactory.getLogger(Balancer.class);
-    private static final Duration FIRST = Duration.ofSeconds(5);
+    private static final Duration INITIAL_DELAY = Duration.ofSeconds(5);
     private static final Duration INTERVAL = Duration.ofMinutes(1);
     // A stream is moved only after this proxy has owned it for this long, so that it does not move back and forth.
-    private static final Duration STAY = Duration.ofMinutes(10);
+    private static final Duration OWNED_TIME_MIN = Duration.ofMinutes(10);
     // A proxy is overloaded if its load is at least this multiple of the mean.
-    private static final double MUCH = 1.25;
+    private static final double OVERLOAD_FACTOR = 1.25;
     // Below this load, a proxy never counts as overloaded.
-    private static final long WORTH_IT = 1 << 20;
+    private static final long BYTES_PER_SECOND_MIN = 1 << 20;
 
     private final OwnershipTable table;
     private final Placement placement;
@@ -51,7 +51,7 @@ final class Balancer {
     record Move(String stream, String to) {}
 
     void start() {
-        rounds.start(FIRST);
+        rounds.start(INITIAL_DELAY);
     }
 
     void close() {
@@ -85,20 +85,22 @@ final class Balancer {
                 states.stream().skip(1).filter(proxy -> !proxy.draining()).toList();
         double mean =
                 states.stream().mapToLong(ProxyState::bytesPerSecond).average().orElse(0);
-        if (others.isEmpty() || self.bytesPerSecond() < WORTH_IT || self.bytesPerSecond() < MUCH * mean) {
+        if (others.isEmpty()
+                || self.bytesPerSecond() < BYTES_PER_SECOND_MIN
+                || self.bytesPerSecond() < OVERLOAD_FACTOR * mean) {
             return Optional.empty();
         }
-        ProxyState idlest = others.stream()
+        ProxyState leastLoaded = others.stream()
                 .min(Comparator.comparingLong(ProxyState::bytesPerSecond))
                 .orElseThrow();
-        long most = (self.bytesPerSecond() - idlest.bytesPerSecond()) / 2;
+        long rateMax = (self.bytesPerSecond() - leastLoaded.bytesPerSecond()) / 2;
         // Moving a smaller stream would make no noticeable difference.
-        long least = most / 10;
+        long rateMin = rateMax / 10;
         return loads.stream()
-                .filter(load -> load.age().compareTo(STAY) >= 0
-                        && load.bytesPerSecond() <= most
-                        && load.bytesPerSecond() >= least)
+                .filter(load -> load.age().compareTo(OWNED_TIME_MIN) >= 0
+                        && load.bytesPerSecond() <= rateMax
+                        && load.bytesPerSecond() >= rateMin)
                 .max(Comparator.comparingLong(Load::bytesPerSecond))
-                .map(load -> new Move(load.stream(), idlest.address()));
+                .map(load -> new Move(load.stream(), leastLoaded.address()));
     }
 }

@@ -54,12 +54,12 @@ final class Follower implements StreamReader {
     private boolean busy;
     private boolean idleCheckScheduled;
     private long openedNanos;
-    private long usedNanos;
+    private long lastUsedNanos;
 
     private SharedTails.@Nullable Followed joined;
     private @Nullable Read current;
-    private @Nullable TailWait tailWait;
-    private @Nullable StreamException closedBy;
+    private @Nullable TailWaiter tailWaiter;
+    private @Nullable StreamException closeReason;
     private volatile long offset;
     private volatile long knownTail;
 
@@ -89,7 +89,7 @@ final class Follower implements StreamReader {
         this.responseMemory = responseMemory;
         this.loop = loop;
         loop.execute(() -> {
-            if (closedBy == null) {
+            if (closeReason == null) {
                 openedNanos = loop.clock().nanos();
                 tails.opened(this);
                 switchToSharedTail();
@@ -117,7 +117,7 @@ final class Follower implements StreamReader {
      * @param awaitOpening whether to wait briefly for a shared tail that is being opened
      */
     private void serve(Read read, boolean awaitOpening) {
-        Throwable failure = closedBy != null ? closedBy : followed().failure();
+        Throwable failure = closeReason != null ? closeReason : followed().failure();
         if (failure != null) {
             fail(read, failure);
             return;
@@ -127,7 +127,7 @@ final class Follower implements StreamReader {
         if (reader != null && undelivered != null) {
             deliver(read, undelivered, reader.offset());
         } else if (awaitOpening && tail.opening()) {
-            new TailWait(tail, read, () -> serve(read, false))
+            new TailWaiter(tail, read, () -> serve(read, false))
                     .start(Math.min(remainingNanos(read), TAIL_OPEN_TIMEOUT_NANOS));
         } else if (tail.has(offset)) {
             switchToSharedTail();
@@ -150,7 +150,7 @@ final class Follower implements StreamReader {
         }
         undelivered = null;
         offset = end;
-        if (closedBy == null && followed().failure() == null) {
+        if (closeReason == null && followed().failure() == null) {
             knownTail = Math.max(offset, sharedTail().end());
         }
         if (readerMemory.budget().waiting() > 0 && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS) {
@@ -212,7 +212,7 @@ final class Follower implements StreamReader {
      * records.
      */
     private void switchToSharedTail() {
-        if (closedBy != null || followed().failure() != null) {
+        if (closeReason != null || followed().failure() != null) {
             return;
         }
         SharedTail tail = sharedTail();
@@ -230,25 +230,25 @@ final class Follower implements StreamReader {
         } else if (remainingNanos(read) == 0) {
             complete(read, Records.NONE);
         } else {
-            new TailWait(tail, read, () -> complete(read, Records.NONE)).start(remainingNanos(read));
+            new TailWaiter(tail, read, () -> complete(read, Records.NONE)).start(remainingNanos(read));
         }
     }
 
     /** Serves a read again when the shared tail changes. */
-    private final class TailWait implements Runnable {
+    private final class TailWaiter implements Runnable {
         private final SharedTail tail;
         private final Read read;
         private final Runnable onTimeout;
         private Loop.@Nullable Timer timer;
 
-        TailWait(SharedTail tail, Read read, Runnable onTimeout) {
+        TailWaiter(SharedTail tail, Read read, Runnable onTimeout) {
             this.tail = tail;
             this.read = read;
             this.onTimeout = onTimeout;
         }
 
         void start(long timeoutNanos) {
-            tailWait = this;
+            tailWaiter = this;
             timer = loop.schedule(timeoutNanos, () -> {
                 cancel();
                 onTimeout.run();
@@ -257,8 +257,8 @@ final class Follower implements StreamReader {
         }
 
         void cancel() {
-            tailWait = null;
-            tail.forget(this);
+            tailWaiter = null;
+            tail.cancelAwait(this);
             if (timer != null) {
                 timer.cancel();
             }
@@ -282,7 +282,7 @@ final class Follower implements StreamReader {
                 readerMemory.reserve(ProxyMemory.READER_BYTES, Duration.ofNanos(remainingNanos(read)), loop),
                 loop,
                 (granted, failure) -> loop.run(() -> {
-                    if (Boolean.TRUE.equals(granted) && closedBy == null) {
+                    if (Boolean.TRUE.equals(granted) && closeReason == null) {
                         Futures.whenDone(
                                 stream.openReader(StartPosition.offset(offset), options),
                                 loop,
@@ -299,7 +299,7 @@ final class Follower implements StreamReader {
         if (opened == null) {
             readerMemory.release();
             fail(read, failure);
-        } else if (closedBy != null || followed().failure() != null) {
+        } else if (closeReason != null || followed().failure() != null) {
             closeReader();
             serve(read, false);
         } else {
@@ -319,7 +319,7 @@ final class Follower implements StreamReader {
                     closeReaderWhenIdle();
                     if (records == null) {
                         fail(read, failure);
-                    } else if (closedBy != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
+                    } else if (closeReason != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
                         serve(read, false);
                     } else {
                         undelivered = records.equals(Records.NONE) ? null : records;
@@ -330,7 +330,7 @@ final class Follower implements StreamReader {
 
     /** Starts the idle timeout, so that a client that stops reading does not keep prefetched records in memory. */
     private void closeReaderWhenIdle() {
-        usedNanos = loop.clock().nanos();
+        lastUsedNanos = loop.clock().nanos();
         if (!idleCheckScheduled && privateReader != null) {
             idleCheckScheduled = true;
             loop.schedule(IDLE_TIMEOUT_NANOS, this::checkIdle);
@@ -338,7 +338,7 @@ final class Follower implements StreamReader {
     }
 
     private void checkIdle() {
-        long left = usedNanos + IDLE_TIMEOUT_NANOS - loop.clock().nanos();
+        long left = lastUsedNanos + IDLE_TIMEOUT_NANOS - loop.clock().nanos();
         if (privateReader == null) {
             idleCheckScheduled = false;
         } else if (busy || left > 0) {
@@ -392,12 +392,12 @@ final class Follower implements StreamReader {
      * loop.
      */
     void close(StreamException reason) {
-        if (closedBy != null) {
+        if (closeReason != null) {
             return;
         }
-        closedBy = reason;
-        if (tailWait != null) {
-            tailWait.cancel();
+        closeReason = reason;
+        if (tailWaiter != null) {
+            tailWaiter.cancel();
         }
         if (current != null) {
             fail(current, reason);

@@ -17,7 +17,7 @@ public record Limits(Duration idleRelease, long streamRate, long totalRate, long
         this(idleRelease, streamRate, totalRate, 0);
     }
 
-    boolean areSet() {
+    boolean hasRateLimit() {
         return streamRate > 0 || totalRate > 0 || callerRate > 0;
     }
 

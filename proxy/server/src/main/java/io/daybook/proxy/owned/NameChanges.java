@@ -10,38 +10,40 @@ import io.daybook.namespace.Namespace;
  * <p>Thread safety: belongs to the loop, except {@link #close}.
  */
 final class NameChanges implements AutoCloseable {
-    private static final long PAUSE_NANOS_MIN = 10_000_000;
-    private static final long PAUSE_NANOS_MAX = 1_000_000_000;
+    private static final long INTERVAL_NANOS_MIN = 10_000_000;
+    private static final long INTERVAL_NANOS_MAX = 1_000_000_000;
 
     private final Loop loop;
-    private final Runnable look;
+    private final Runnable callback;
     private final AutoCloseable watch;
-    private long lookedNanos;
+    private long lastCallbackNanos;
     // The current minimum time between two callbacks.
-    private long pauseNanos = PAUSE_NANOS_MIN;
-    private boolean waiting;
+    private long intervalNanos = INTERVAL_NANOS_MIN;
+    private boolean scheduled;
 
-    NameChanges(Namespace namespace, Loop loop, Runnable look) {
+    NameChanges(Namespace namespace, Loop loop, Runnable callback) {
         this.loop = loop;
-        this.look = look;
-        this.lookedNanos = loop.clock().nanos();
+        this.callback = callback;
+        this.lastCallbackNanos = loop.clock().nanos();
         this.watch = namespace.watch(() -> loop.run(this::changed));
     }
 
     private void changed() {
-        if (waiting) {
+        if (scheduled) {
             return;
         }
-        waiting = true;
-        long since = loop.clock().nanos() - lookedNanos;
-        pauseNanos = since > PAUSE_NANOS_MAX ? PAUSE_NANOS_MIN : Math.min(PAUSE_NANOS_MAX, pauseNanos * 2);
-        loop.schedule(Math.max(0, pauseNanos - since), this::runCallback);
+        scheduled = true;
+        long elapsedNanos = loop.clock().nanos() - lastCallbackNanos;
+        intervalNanos = elapsedNanos > INTERVAL_NANOS_MAX
+                ? INTERVAL_NANOS_MIN
+                : Math.min(INTERVAL_NANOS_MAX, intervalNanos * 2);
+        loop.schedule(Math.max(0, intervalNanos - elapsedNanos), this::runCallback);
     }
 
     private void runCallback() {
-        waiting = false;
-        lookedNanos = loop.clock().nanos();
-        look.run();
+        scheduled = false;
+        lastCallbackNanos = loop.clock().nanos();
+        callback.run();
     }
 
     @Override

@@ -29,24 +29,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: the methods of {@link Appends} may be called from any thread. All state belongs to the loop.
  */
 final class OrderedAppends implements Appends {
-    private static final int TURNS_MAX = 4;
+    private static final int REROUTES_MAX = 4;
 
     private final OwnedStreams streams;
     private final OtherProxies proxies;
     private final String self;
     private final int hops;
     private final Loop loop;
-    private final ArrayDeque<StreamTask> waiting = new ArrayDeque<>();
-    private final ArrayDeque<StreamTask> underWay = new ArrayDeque<>();
+    private final ArrayDeque<Request> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Request> inFlight = new ArrayDeque<>();
     private Target target;
     // The session at the owning proxy while appends are forwarded, otherwise null.
     private @Nullable Appends owner;
     // How often the session has switched between appending locally and forwarding.
-    private int turns;
+    private int reroutes;
     // Whether a request has failed, so that no further one may be sent until the failure has been handled.
     private boolean stopped;
     private boolean identifying;
-    private boolean over;
+    private boolean ended;
 
     /**
      * Creates a session.
@@ -62,17 +62,17 @@ final class OrderedAppends implements Appends {
         this.loop = loop;
     }
 
-    private static final class StreamTask {
+    private static final class Request {
         private final List<LogRecord> records;
         private final AppendOptions options;
-        private final Promise<AppendResult> answer;
+        private final Promise<AppendResult> response;
         private @Nullable AppendResult result;
         private @Nullable Throwable failure;
 
-        StreamTask(List<LogRecord> records, AppendOptions options, Promise<AppendResult> answer) {
+        Request(List<LogRecord> records, AppendOptions options, Promise<AppendResult> response) {
             this.records = records;
             this.options = options;
-            this.answer = answer;
+            this.response = response;
         }
 
         boolean isDone() {
@@ -83,11 +83,11 @@ final class OrderedAppends implements Appends {
             return failure instanceof StreamException known && known.outcome() == Outcome.NOT_APPLIED;
         }
 
-        void tell() {
+        void completeCaller() {
             if (result != null) {
-                answer.complete(result);
+                response.complete(result);
             } else if (failure != null) {
-                answer.completeExceptionally(failure);
+                response.completeExceptionally(failure);
             }
         }
 
@@ -97,7 +97,7 @@ final class OrderedAppends implements Appends {
                     : !records.isEmpty() && records.get(0).txid() != LogRecord.NO_TXID;
         }
 
-        private boolean isPlain() {
+        private boolean isUnconditional() {
             return options.expectedOffset() == AppendOptions.ANY_OFFSET && !hasTxids();
         }
 
@@ -105,7 +105,7 @@ final class OrderedAppends implements Appends {
          * Returns whether this request is certain to be rejected if {@code before} is. That is the case if its sequence
          * number would then leave a gap, or if both requests have the same conditions.
          */
-        boolean goesAlongWith(StreamTask before) {
+        boolean mayPipelineBehind(Request before) {
             ProducerSequence last = before.options.producer();
             ProducerSequence next = options.producer();
             if (last != null && next != null) {
@@ -115,38 +115,38 @@ final class OrderedAppends implements Appends {
             }
             return last == null
                     && next == null
-                    && isPlain()
-                    && before.isPlain()
+                    && isUnconditional()
+                    && before.isUnconditional()
                     && options.fence() == before.options.fence();
         }
     }
 
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-        Promise<AppendResult> answer = loop.promise();
+        Promise<AppendResult> response = loop.promise();
         loop.run(() -> {
-            waiting.add(new StreamTask(records, options, answer));
+            waiting.add(new Request(records, options, response));
             sendWaiting();
         });
-        return answer;
+        return response;
     }
 
     @Override
     public void close() {
-        loop.run(this::leaveOwner);
+        loop.run(this::stopForwarding);
     }
 
     private void sendWaiting() {
         while (!waiting.isEmpty()) {
-            StreamTask next = waiting.element();
-            StreamTask before = underWay.peekLast();
-            if (over) {
+            Request next = waiting.element();
+            Request before = inFlight.peekLast();
+            if (ended) {
                 waiting.remove();
-                next.answer.completeExceptionally(behindFailure());
+                next.response.completeExceptionally(earlierAppendFailed());
             } else if (target.id() == 0) {
                 identify();
                 return;
-            } else if (stopped || before != null && !next.goesAlongWith(before)) {
+            } else if (stopped || before != null && !next.mayPipelineBehind(before)) {
                 return;
             } else {
                 waiting.remove();
@@ -167,18 +167,19 @@ final class OrderedAppends implements Appends {
                             sendWaiting();
                         },
                         failure -> {
-                            over = true;
-                            waiting.remove().answer.completeExceptionally(failure);
+                            ended = true;
+                            waiting.remove().response.completeExceptionally(failure);
                             sendWaiting();
                         });
     }
 
-    private void send(StreamTask request) {
-        underWay.add(request);
-        Appends elsewhere = owner;
-        CompletableFuture<AppendResult> appended = elsewhere == null
-                ? streams.appendOnce(target, request.records, request.options, () -> stopped ? behindFailure() : null)
-                : elsewhere.append(request.records, request.options);
+    private void send(Request request) {
+        inFlight.add(request);
+        Appends remote = owner;
+        CompletableFuture<AppendResult> appended = remote == null
+                ? streams.appendOnce(
+                        target, request.records, request.options, () -> stopped ? earlierAppendFailed() : null)
+                : remote.append(request.records, request.options);
         Futures.whenDone(
                 appended,
                 loop,
@@ -190,26 +191,26 @@ final class OrderedAppends implements Appends {
                 }));
     }
 
-    private static StreamException behindFailure() {
+    private static StreamException earlierAppendFailed() {
         return new StreamException.Closed(
                 Outcome.NOT_APPLIED, "an earlier append of this session has failed; start a new session");
     }
 
     private void onDone() {
-        while (!underWay.isEmpty() && underWay.element().result != null) {
-            underWay.remove().tell();
+        while (!inFlight.isEmpty() && inFlight.element().result != null) {
+            inFlight.remove().completeCaller();
         }
-        StreamTask first = underWay.peek();
+        Request first = inFlight.peek();
         Throwable failure = first == null ? null : first.failure;
         if (failure == null) {
             sendWaiting();
-        } else if (underWay.stream().allMatch(StreamTask::isDone)) {
+        } else if (inFlight.stream().allMatch(Request::isDone)) {
             // Handles the failure only when the later requests have been rejected too.
-            if (!findOwner(failure)) {
-                over = true;
-                leaveOwner();
-                underWay.forEach(StreamTask::tell);
-                underWay.clear();
+            if (!reroute(failure)) {
+                ended = true;
+                stopForwarding();
+                inFlight.forEach(Request::completeCaller);
+                inFlight.clear();
             }
             sendWaiting();
         }
@@ -219,36 +220,36 @@ final class OrderedAppends implements Appends {
      * Queues all requests in flight again, to be sent to the stream's current owner. Returns false, and does nothing,
      * if a request may have been stored or if the client can follow a redirect itself.
      */
-    private boolean findOwner(Throwable failure) {
-        if (turns == TURNS_MAX || !underWay.stream().allMatch(StreamTask::isCertainlyNotStored)) {
+    private boolean reroute(Throwable failure) {
+        if (reroutes == REROUTES_MAX || !inFlight.stream().allMatch(Request::isCertainlyNotStored)) {
             return false;
         }
-        String has = Redirects.proxyBehind(failure);
+        String currentOwner = Redirects.proxyBehind(failure);
         if (owner != null && failure instanceof StreamException.Unavailable) {
             // This proxy cannot reach the owner either, so it waits for the stream to become free.
-            leaveOwner();
+            stopForwarding();
             target = target.presumingDead();
-        } else if (owner != null && has.equals(self)) {
-            leaveOwner();
+        } else if (owner != null && currentOwner.equals(self)) {
+            stopForwarding();
         } else if (owner == null
-                && !target.waits()
-                && has.equals(target.gone())
-                && !has.isEmpty()
+                && !target.presumedDead()
+                && currentOwner.equals(target.unreachableProxy())
+                && !currentOwner.isEmpty()
                 && hops < OtherProxies.HOPS_MAX) {
-            owner = proxies.appends(has, target, hops + 1);
+            owner = proxies.appends(currentOwner, target, hops + 1);
         } else {
             return false;
         }
-        turns++;
+        reroutes++;
         stopped = false;
-        while (!underWay.isEmpty()) {
-            StreamTask last = underWay.removeLast();
-            waiting.addFirst(new StreamTask(last.records, last.options, last.answer));
+        while (!inFlight.isEmpty()) {
+            Request last = inFlight.removeLast();
+            waiting.addFirst(new Request(last.records, last.options, last.response));
         }
         return true;
     }
 
-    private void leaveOwner() {
+    private void stopForwarding() {
         Appends last = owner;
         owner = null;
         if (last != null) {

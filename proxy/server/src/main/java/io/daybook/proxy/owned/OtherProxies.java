@@ -24,21 +24,21 @@ public interface OtherProxies {
     /** The implementation for a proxy without peers, in which every call fails. */
     OtherProxies NONE = new OtherProxies() {
         @Override
-        public CompletableFuture<Void> take(String address, String stream, boolean handed) {
-            return silence();
+        public CompletableFuture<Void> take(String address, String stream, boolean handedOver) {
+            return unavailable();
         }
 
         @Override
         public CompletableFuture<Void> give(String address, String stream, String to) {
-            return silence();
+            return unavailable();
         }
 
         @Override
         public CompletableFuture<ProxyState> state(String address) {
-            return silence();
+            return unavailable();
         }
 
-        private static <T> CompletableFuture<T> silence() {
+        private static <T> CompletableFuture<T> unavailable() {
             return CompletableFuture.failedFuture(
                     new StreamException.Unavailable(Outcome.UNKNOWN, "there is no other proxy", null));
         }
@@ -52,7 +52,7 @@ public interface OtherProxies {
      *     the stream to others, it waits for that offer only in this case. Otherwise two proxies could wait for each
      *     other.
      */
-    CompletableFuture<Void> take(String address, String stream, boolean handed);
+    CompletableFuture<Void> take(String address, String stream, boolean handedOver);
 
     /** Moves a stream from its owner at {@code address} to the proxy at {@code to}. Fails as {@link #take} does. */
     CompletableFuture<Void> give(String address, String stream, String to);

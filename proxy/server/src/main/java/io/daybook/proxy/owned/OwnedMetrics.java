@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class OwnedMetrics {
     private final Counter delivered;
     private final Timer handOvers;
-    private final Counter unhanded;
+    private final Counter failedHandOvers;
 
     /** The number of streams that this proxy owns or is acquiring. */
     final Gauge owned;
@@ -33,7 +33,7 @@ final class OwnedMetrics {
         this.delivered = metrics.counter("daybook.proxy.delivered.bytes");
         this.owned = metrics.gauge("daybook.proxy.streams.owned");
         this.handOvers = metrics.timer("daybook.proxy.handover.seconds");
-        this.unhanded = metrics.counter("daybook.proxy.handover.failures");
+        this.failedHandOvers = metrics.counter("daybook.proxy.handover.failures");
         this.tails = metrics.gauge("daybook.proxy.tails.shared");
         this.followers = metrics.gauge("daybook.proxy.followers");
         this.overStreamRate = refused(metrics, "stream-rate");
@@ -52,9 +52,9 @@ final class OwnedMetrics {
      * @param acceptor the proxy that has accepted the stream; null or empty if the hand-over failed
      * @param nanos how long the stream accepted no appends
      */
-    void handed(@Nullable String to, long nanos) {
-        if (to == null || to.isEmpty()) {
-            unhanded.increment();
+    void recordHandOver(@Nullable String acceptor, long nanos) {
+        if (acceptor == null || acceptor.isEmpty()) {
+            failedHandOvers.increment();
         } else {
             handOvers.record(nanos);
         }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: public methods may be called from any thread. All state belongs to the loop.
  */
 public final class OwnedStreams implements AutoCloseable {
-    private static final Duration TIDY_INTERVAL_MAX = Duration.ofSeconds(1);
+    private static final Duration CLEANUP_INTERVAL_MAX = Duration.ofSeconds(1);
     // Maximum number of requests that wait for one stream.
     private static final int WAITING_MAX = 10_000;
     // Maximum number of requests, over all streams, that wait for their stream name to be resolved.
@@ -62,7 +62,7 @@ public final class OwnedStreams implements AutoCloseable {
     private final Quotas quotas;
     private final OwnedMetrics metrics;
 
-    private final NameChanges names;
+    private final NameChanges nameChanges;
     private final StreamRequests requests;
     // The requests whose stream id differs from that of the cached writer, and that wait until the name has been
     // resolved again. The key is {@link #recheckKey}.
@@ -89,11 +89,11 @@ public final class OwnedStreams implements AutoCloseable {
         this.placement = new Placement(namespace, self, proxies, loop);
         this.table = new OwnershipTable(namespace, self, placement, metrics, loop);
         this.transfers = new StreamTransfers(table, placement, proxies, loop);
-        this.names = new NameChanges(namespace, loop, table::releaseRenamed);
+        this.nameChanges = new NameChanges(namespace, loop, table::releaseRenamed);
         this.balancer = new Balancer(table, placement, transfers, loop);
-        Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), TIDY_INTERVAL_MAX));
+        Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
         this.cleanup = new PeriodicTask(loop, "the release of idle streams", () -> interval, () -> {
-            quotas.tidy();
+            quotas.removeIdle();
             table.releaseIdle(limits.idleRelease());
             return loop.completed(null);
         });
@@ -113,10 +113,10 @@ public final class OwnedStreams implements AutoCloseable {
      * @param presumedDead whether to assume that the unreachable proxy is dead, and to wait until its streams are free
      * @param caller the name of the caller, for quotas
      */
-    public record Target(String name, long id, String gone, boolean waits, String caller) {
+    public record Target(String name, long id, String unreachableProxy, boolean presumedDead, String caller) {
 
-        public Target(String name, long id, String gone) {
-            this(name, id, gone, true, "");
+        public Target(String name, long id, String unreachableProxy) {
+            this(name, id, unreachableProxy, true, "");
         }
 
         /** Returns a target for whichever stream has this name. */
@@ -125,28 +125,28 @@ public final class OwnedStreams implements AutoCloseable {
         }
 
         public Target withId(long next) {
-            return new Target(name, next, gone, waits, caller);
+            return new Target(name, next, unreachableProxy, presumedDead, caller);
         }
 
         /** Returns this target for a caller that has found the proxy at {@code address} unreachable. */
-        public Target withGone(String address) {
-            return new Target(name, id, address, waits, caller);
+        public Target withUnreachableProxy(String address) {
+            return new Target(name, id, address, presumedDead, caller);
         }
 
-        public Target by(String next) {
-            return new Target(name, id, gone, waits, next);
+        public Target withCaller(String next) {
+            return new Target(name, id, unreachableProxy, presumedDead, next);
         }
 
         /**
          * Returns this target for a caller that cannot reach {@link #unreachableProxy}, although that proxy may be
          * alive.
          */
-        public Target notWaiting() {
-            return new Target(name, id, gone, false, caller);
+        public Target presumingAlive() {
+            return new Target(name, id, unreachableProxy, false, caller);
         }
 
         Target presumingDead() {
-            return new Target(name, id, gone, true, caller);
+            return new Target(name, id, unreachableProxy, true, caller);
         }
     }
 
@@ -184,7 +184,7 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Appends as {@link StreamWriter#append} does. Also fails with Owned if another process owns the stream. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
-        return ask(stream, Appends.bytes(records), true, writer -> writer.append(records, options));
+        return submit(stream, Appends.bytes(records), true, writer -> writer.append(records, options));
     }
 
     /**
@@ -198,7 +198,7 @@ public final class OwnedStreams implements AutoCloseable {
             List<LogRecord> records,
             AppendOptions options,
             Supplier<@Nullable StreamException> refusal) {
-        return ask(stream, Appends.bytes(records), false, writer -> {
+        return submit(stream, Appends.bytes(records), false, writer -> {
             StreamException refused = refusal.get();
             return refused == null ? writer.append(records, options) : CompletableFuture.failedFuture(refused);
         });
@@ -210,46 +210,46 @@ public final class OwnedStreams implements AutoCloseable {
      *
      * @param hops how many proxies have already forwarded the session
      */
-    public Appends inOrder(Target stream, int hops) {
+    public Appends openSession(Target stream, int hops) {
         return new OrderedAppends(this, proxies, self, stream, hops, loop);
     }
 
     /** Calls {@link StreamWriter#lastSequence} on the stream's writer. */
     public CompletableFuture<Long> lastSequence(Target stream, long producer) {
-        return ask(stream, 0, true, writer -> writer.lastSequence(producer));
+        return submit(stream, 0, true, writer -> writer.lastSequence(producer));
     }
 
     /** Calls {@link StreamWriter#resolve} on the stream's writer. */
     public CompletableFuture<Optional<AppendResult>> resolve(Target stream, AppendAttempt attempt) {
-        return ask(stream, 0, true, writer -> writer.resolve(attempt));
+        return submit(stream, 0, true, writer -> writer.resolve(attempt));
     }
 
     /** Calls {@link StreamWriter#barrier} on the stream's writer. */
     public CompletableFuture<Long> barrier(Target stream) {
-        return ask(stream, 0, true, StreamWriter::barrier);
+        return submit(stream, 0, true, StreamWriter::barrier);
     }
 
     /** Calls {@link StreamWriter#fence} on the stream's writer. */
     public CompletableFuture<Long> fence(Target stream, long value) {
-        return ask(stream, 0, true, writer -> writer.fence(value));
+        return submit(stream, 0, true, writer -> writer.fence(value));
     }
 
     /** Seals a stream, which permanently prevents further appends. */
     public CompletableFuture<Void> seal(Target stream) {
-        return ask(stream, 0, true, StreamWriter::seal);
+        return submit(stream, 0, true, StreamWriter::seal);
     }
 
     /** Seals a stream, and describes the same stream afterwards. */
     public CompletableFuture<StreamInfo> sealAndDescribe(Target stream) {
-        return ask(stream, 0, true, writer -> writer.seal().thenApply(done -> writer.stream()))
+        return submit(stream, 0, true, writer -> writer.seal().thenApply(done -> writer.stream()))
                 .thenCompose(id -> namespace.stream(stream.name(), id, OptionalLong.empty())
                         .describe());
     }
 
-    private <T> CompletableFuture<T> ask(
-            Target stream, long bytes, boolean again, Function<StreamWriter, CompletableFuture<T>> step) {
+    private <T> CompletableFuture<T> submit(
+            Target stream, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> step) {
         Promise<T> answer = loop.promise();
-        StreamTask<T> request = new StreamTask<>(stream, bytes, again, step, answer);
+        StreamTask<T> request = new StreamTask<>(stream, bytes, mayRetry, step, answer);
         loop.run(() -> quotas.admit(stream, bytes, () -> identifyAndServe(request), answer::completeExceptionally));
         return answer;
     }
@@ -260,12 +260,12 @@ public final class OwnedStreams implements AutoCloseable {
             return;
         }
         loop.<Target>adopt(identify(request.target(), request.bytes()))
-                .onComplete(target -> serve(request.withTarget(target)), request.answer()::completeExceptionally);
+                .onComplete(target -> serve(request.withTarget(target)), request.response()::completeExceptionally);
     }
 
     private <T> void serve(StreamTask<T> request) {
         if (table.closed) {
-            request.answer()
+            request.response()
                     .completeExceptionally(new StreamException.Closed(
                             Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy"));
             return;
@@ -279,14 +279,14 @@ public final class OwnedStreams implements AutoCloseable {
         OwnedStream existing = table.get(target.name());
         StreamException backoff = existing == null ? table.backoffFailure(target.name(), target.id()) : null;
         if (backoff != null) {
-            request.answer().completeExceptionally(backoff);
+            request.response().completeExceptionally(backoff);
             return;
         }
         OwnedStream owned = existing == null ? table.acquire(target, OwnedStream.State.OFFERING) : existing;
         if (owned.writer != null) {
             serve(request, owned, owned.writer);
         } else if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || owned.waiters.size() == WAITING_MAX) {
-            request.answer().completeExceptionally(tooManyWaiting(request.target()));
+            request.response().completeExceptionally(tooManyWaiting(request.target()));
         } else {
             waitingBytes += request.bytes();
             owned.waiters.add(() -> {
@@ -294,7 +294,7 @@ public final class OwnedStreams implements AutoCloseable {
                 StreamWriter writer = owned.writer;
                 Throwable refusal = owned.failure;
                 if (refusal != null && owned.id == request.target().id()) {
-                    request.answer().completeExceptionally(refusal);
+                    request.response().completeExceptionally(refusal);
                 } else if (writer != null) {
                     serve(request, owned, writer);
                 } else {
@@ -313,19 +313,19 @@ public final class OwnedStreams implements AutoCloseable {
         }
         owned.requestsInFlight++;
         owned.appendedBytes += request.bytes();
-        CompletableFuture<T> done = request.step()
+        CompletableFuture<T> done = request.operation()
                 .apply(writer)
                 .exceptionallyCompose(failure -> Refusals.confirmed(writer, Futures.cause(failure)));
         onLoop(done, (result, failure) -> {
             owned.requestsInFlight--;
             owned.lastUsedNanos = loop.clock().nanos();
             if (failure == null) {
-                request.answer().complete(result);
-            } else if (request.again() && Refusals.ownershipEnded(failure)) {
+                request.response().complete(result);
+            } else if (request.mayRetry() && Refusals.ownershipEnded(failure)) {
                 table.release(owned);
-                serve(request.forTheLastTime());
+                serve(request.withoutRetry());
             } else {
-                request.answer().completeExceptionally(failure);
+                request.response().completeExceptionally(failure);
             }
         });
     }
@@ -353,14 +353,14 @@ public final class OwnedStreams implements AutoCloseable {
             } else {
                 Throwable refusal =
                         failure instanceof StreamException.NotFound ? StreamRequests.replaced(target.name()) : failure;
-                waiting.forEach(each -> each.answer().completeExceptionally(refusal));
+                waiting.forEach(each -> each.response().completeExceptionally(refusal));
             }
         });
     }
 
     private void awaitRecheck(StreamTask<?> request, List<StreamTask<?>> queue) {
         if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || queue.size() == WAITING_MAX) {
-            request.answer().completeExceptionally(tooManyWaiting(request.target()));
+            request.response().completeExceptionally(tooManyWaiting(request.target()));
         } else {
             waitingBytes += request.bytes();
             queue.add(request);
@@ -382,7 +382,7 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /** Returns the sorted names of the streams that this proxy owns. */
-    public CompletableFuture<List<String>> names() {
+    public CompletableFuture<List<String>> nameChanges() {
         return Async.on(
                 loop,
                 () -> loop.completed(
@@ -409,6 +409,6 @@ public final class OwnedStreams implements AutoCloseable {
         placement.close();
         balancer.close();
         cleanup.close();
-        names.close();
+        nameChanges.close();
     }
 }

@@ -38,7 +38,7 @@ final class OwnershipTable {
     private final Placement placement;
     private final OwnedMetrics metrics;
     private final Loop loop;
-    private final Probation openBackoff;
+    private final OpenBackoff openBackoff;
     private final TreeMap<String, OwnedStream> streams = new TreeMap<>();
 
     /** The released streams whose writers are still closing. A new acquisition of the same name waits for the close. */
@@ -59,7 +59,7 @@ final class OwnershipTable {
         this.placement = placement;
         this.metrics = metrics;
         this.loop = loop;
-        this.openBackoff = new Probation(loop.clock());
+        this.openBackoff = new OpenBackoff(loop.clock());
         this.measuredNanos = loop.clock().nanos();
     }
 
@@ -79,7 +79,7 @@ final class OwnershipTable {
     /** Returns the failure for a stream that must not be acquired yet because it recently failed to open, or null. */
     @Nullable
     StreamException backoffFailure(String name, long id) {
-        return streams.containsKey(name) ? null : openBackoff.refusal(name, id);
+        return streams.containsKey(name) ? null : openBackoff.pendingFailure(name, id);
     }
 
     /**
@@ -104,20 +104,22 @@ final class OwnershipTable {
     private Promise<Void> offerToPreferredProxies(Target target, OwnedStream stream) {
         List<String> preferred = stream.state != State.OFFERING
                 ? List.of()
-                : draining ? placement.othersFor(stream.name) : placement.betterThanThis(stream.name);
-        List<String> reachable =
-                preferred.stream().filter(proxy -> !proxy.equals(target.gone())).toList();
+                : draining ? placement.othersFor(stream.name) : placement.preferredToSelf(stream.name);
+        List<String> reachable = preferred.stream()
+                .filter(proxy -> !proxy.equals(target.unreachableProxy()))
+                .toList();
         return placement
                 .offer(stream.name, reachable, false)
                 .thenAccept(acceptor -> {
                     if (!acceptor.isEmpty() || draining) {
-                        throw acceptor.isEmpty() ? Refusals.ending() : Refusals.ownedBy(acceptor);
+                        throw acceptor.isEmpty() ? Refusals.draining() : Refusals.ownedBy(acceptor);
                     }
                 })
                 .recoverWith(StreamException.Owned.class, other -> {
                     // The stream will soon be free if its owner is dead, or is this proxy under an earlier stream name.
                     String owner = other.owner().address();
-                    boolean freeSoon = owner.equals(self) || (target.waits() && owner.equals(target.gone()));
+                    boolean freeSoon =
+                            owner.equals(self) || (target.presumedDead() && owner.equals(target.unreachableProxy()));
                     return freeSoon && !draining ? loop.completed(null) : loop.failed(other);
                 });
     }
@@ -128,7 +130,7 @@ final class OwnershipTable {
                         new StreamRequests(namespace).open(stream.name, target.id()))
                 .thenCompose(found -> {
                     stream.id = found.id().value();
-                    return openWriter(found, target.waits() ? target.gone() : "");
+                    return openWriter(found, target.presumedDead() ? target.unreachableProxy() : "");
                 });
         return opened.whenComplete((writer, thrown) -> {
             Throwable failure = thrown == null ? null : Futures.cause(thrown);
@@ -137,7 +139,7 @@ final class OwnershipTable {
                 // The writer is still cached under an earlier name, because the check after the rename missed it.
                 releaseRenamed();
             }
-            openBackoff.tried(stream.name, stream.id, failure);
+            openBackoff.recordAttempt(stream.name, stream.id, failure);
         });
     }
 
@@ -202,7 +204,7 @@ final class OwnershipTable {
         Promise<String> result = loop.promise();
         Promise<String> offered = close(writer).thenCompose(released -> placement.offer(stream.name, candidates, true));
         Futures.whenDone(offered, loop, (acceptor, failure) -> {
-            metrics.handed(acceptor, loop.clock().nanos() - startNanos);
+            metrics.recordHandOver(acceptor, loop.clock().nanos() - startNanos);
             onReleased(stream, acceptor == null || acceptor.isEmpty() ? failure : Refusals.ownedBy(acceptor));
             result.follow(offered);
         });
@@ -234,7 +236,7 @@ final class OwnershipTable {
     /** Releases the streams that have had no request for {@code idleTimeout}, and forgets old failures to open. */
     void releaseIdle(Duration idleTimeout) {
         metrics.owned.set(streams.size());
-        openBackoff.tidy();
+        openBackoff.removeExpired();
         for (OwnedStream stream : owned()) {
             long idleNanos = loop.clock().nanos() - stream.lastUsedNanos;
             releaseIf(stream.requestsInFlight == 0 && idleNanos >= idleTimeout.toNanos(), stream);

@@ -26,14 +26,14 @@ import java.util.stream.Stream;
  * <p>Thread safety: belongs to the loop, except {@link #start} and {@link #close}.
  */
 final class Placement {
-    private static final Duration LOOK_INTERVAL = Duration.ofSeconds(5);
-    private static final Duration SILENCE = Duration.ofSeconds(10);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration UNRESPONSIVE_BACKOFF = Duration.ofSeconds(10);
 
     private final Namespace namespace;
     private final String self;
     private final OtherProxies proxies;
     private final Loop loop;
-    private final TreeMap<String, Long> silentUntilNanos = new TreeMap<>();
+    private final TreeMap<String, Long> skippedUntilNanos = new TreeMap<>();
     // The URLs of the other registered proxies.
     private List<String> others = List.of();
     private final PeriodicTask refreshes;
@@ -48,7 +48,7 @@ final class Placement {
         this.self = self;
         this.proxies = proxies;
         this.loop = loop;
-        this.refreshes = new PeriodicTask(loop, "the refresh of the list of proxies", LOOK_INTERVAL, this::look);
+        this.refreshes = new PeriodicTask(loop, "the refresh of the list of proxies", REFRESH_INTERVAL, this::refresh);
     }
 
     /** Starts to refresh the list of proxies periodically. */
@@ -59,7 +59,7 @@ final class Placement {
     /**
      * Reads the list of proxies. Never fails: while the metadata store is unavailable, the previous list stays in use.
      */
-    Promise<Void> look() {
+    Promise<Void> refresh() {
         return loop.<List<String>>adopt(namespace.processes())
                 .thenAccept(addresses -> others = addresses.stream()
                         .filter(address -> Redirects.isProxy(address) && !address.equals(self))
@@ -69,9 +69,9 @@ final class Placement {
 
     /** Returns the other proxies, except those that have recently failed to respond. */
     List<String> others() {
-        silentUntilNanos.values().removeIf(until -> until <= loop.clock().nanos());
+        skippedUntilNanos.values().removeIf(until -> until <= loop.clock().nanos());
         return others.stream()
-                .filter(proxy -> !silentUntilNanos.containsKey(proxy))
+                .filter(proxy -> !skippedUntilNanos.containsKey(proxy))
                 .toList();
     }
 
@@ -81,7 +81,7 @@ final class Placement {
     }
 
     /** Returns the proxies that are preferred to this one for {@code stream}, in the order of preference. */
-    List<String> betterThanThis(String stream) {
+    List<String> preferredToSelf(String stream) {
         List<String> all = new ArrayList<>(others());
         all.add(self);
         List<String> sorted = sorted(stream, all);
@@ -94,21 +94,21 @@ final class Placement {
      *
      * @param handedOver see {@link OtherProxies#take}
      */
-    Promise<String> offer(String stream, List<String> to, boolean handed) {
-        if (to.isEmpty()) {
+    Promise<String> offer(String stream, List<String> candidates, boolean handedOver) {
+        if (candidates.isEmpty()) {
             return loop.completed("");
         }
-        String proxy = to.get(0);
-        return loop.adopt(proxies.take(proxy, stream, handed))
+        String proxy = candidates.get(0);
+        return loop.adopt(proxies.take(proxy, stream, handedOver))
                 .thenApply(taken -> proxy)
                 .recoverWith(Exception.class, failure -> {
                     if (failure instanceof StreamException.Owned) {
                         return loop.failed(failure);
                     }
                     if (failure instanceof StreamException known && known.outcome() == Outcome.UNKNOWN) {
-                        silentUntilNanos.put(proxy, loop.clock().nanos() + SILENCE.toNanos());
+                        skippedUntilNanos.put(proxy, loop.clock().nanos() + UNRESPONSIVE_BACKOFF.toNanos());
                     }
-                    return offer(stream, to.subList(1, to.size()), handed);
+                    return offer(stream, candidates.subList(1, candidates.size()), handedOver);
                 });
     }
 
@@ -117,7 +117,8 @@ final class Placement {
      * respond.
      */
     Promise<List<ProxyState>> states(Supplier<ProxyState> own) {
-        return look().thenCompose(refreshed -> Async.map(
+        return refresh()
+                .thenCompose(refreshed -> Async.map(
                         loop,
                         others(),
                         Integer.MAX_VALUE,

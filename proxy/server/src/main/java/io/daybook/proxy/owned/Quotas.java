@@ -32,46 +32,53 @@ final class Quotas {
      * one caller for one stream keep their order. A rejected request is not charged to any limit, and a request of 0
      * bytes is never delayed.
      */
-    void admit(Target target, long bytes, Runnable step, Consumer<StreamException> refuse) {
-        if (bytes == 0 || !limits.areSet()) {
+    void admit(Target target, long bytes, Runnable step, Consumer<StreamException> reject) {
+        if (bytes == 0 || !limits.hasRateLimit()) {
             step.run();
             return;
         }
         String name = target.name();
         RateLimit stream = streams.computeIfAbsent(name, none -> new RateLimit(limits.streamRate(), loop));
         RateLimit caller = callers.computeIfAbsent(target.caller(), none -> new RateLimit(limits.callerRate(), loop));
-        String excess = "the append rate of stream %s".formatted(name);
-        Consumer<StreamException> refuseCaller = refusal -> {
-            caller.giveBack(bytes);
-            refuse.accept(refusal);
+        String subject = "the append rate of stream %s".formatted(name);
+        Consumer<StreamException> refundCaller = refusal -> {
+            caller.refund(bytes);
+            reject.accept(refusal);
         };
-        Consumer<StreamException> refuseStream = refusal -> {
-            stream.giveBack(bytes);
-            refuseCaller.accept(refusal);
+        Consumer<StreamException> refundStream = refusal -> {
+            stream.refund(bytes);
+            refundCaller.accept(refusal);
         };
-        Runnable all = () -> pass(total, bytes, step, refuseStream, metrics.overTotalRate, excess);
-        Runnable more = () -> pass(stream, bytes, all, refuseCaller, metrics.overStreamRate, excess);
+        Runnable checkTotal = () -> applyLimit(total, bytes, step, refundStream, metrics.overTotalRate, subject);
+        Runnable checkStream =
+                () -> applyLimit(stream, bytes, checkTotal, refundCaller, metrics.overStreamRate, subject);
         // The caller's limit comes first, so that a caller that exceeds it uses none of the limits that it shares with
         // others.
-        pass(caller, bytes, more, refuse, metrics.overCallerRate, "the append rate of %s".formatted(target.caller()));
+        applyLimit(
+                caller,
+                bytes,
+                checkStream,
+                reject,
+                metrics.overCallerRate,
+                "the append rate of %s".formatted(target.caller()));
     }
 
-    private static void pass(
-            RateLimit pacing,
+    private static void applyLimit(
+            RateLimit limit,
             long bytes,
             Runnable step,
-            Consumer<StreamException> refuse,
+            Consumer<StreamException> reject,
             Counter refused,
-            String excess) {
-        if (!pacing.pass(bytes, step)) {
+            String subject) {
+        if (!limit.admit(bytes, step)) {
             refused.increment();
-            refuse.accept(new StreamException.Throttled(
-                    "%s exceeds a rate limit of this proxy; retry shortly".formatted(excess)));
+            reject.accept(new StreamException.Throttled(
+                    "%s exceeds a rate limit of this proxy; retry shortly".formatted(subject)));
         }
     }
 
     /** Removes the limiters of idle streams and callers. */
-    void tidy() {
+    void removeIdle() {
         streams.values().removeIf(RateLimit::isIdle);
         callers.values().removeIf(RateLimit::isIdle);
     }

@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
  * <p>Thread safety: belongs to the loop.
  */
 final class RateLimit {
-    private static final double NANOS = 1e9;
+    private static final double NANOS_PER_SECOND = 1e9;
     private static final long BURST_NANOS = 2_000_000_000;
     private static final long WAIT_NANOS_MAX = 1_000_000_000;
     // The fixed cost of a request, which is charged in addition to its content.
@@ -20,7 +20,7 @@ final class RateLimit {
     private final Loop loop;
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
     // The time at which all admitted bytes would have been sent at the configured rate.
-    private long paidNanos;
+    private long busyUntilNanos;
 
     /**
      * Creates a limiter.
@@ -30,21 +30,21 @@ final class RateLimit {
     RateLimit(long bytesPerSecond, Loop loop) {
         this.bytesPerSecond = bytesPerSecond;
         this.loop = loop;
-        this.paidNanos = loop.clock().nanos();
+        this.busyUntilNanos = loop.clock().nanos();
     }
 
     /** Runs {@code step} now or after a delay. Returns false, and does nothing, if the delay would be too long. */
-    boolean pass(long bytes, Runnable step) {
+    boolean admit(long bytes, Runnable step) {
         if (bytesPerSecond == 0) {
             step.run();
             return true;
         }
         long now = loop.clock().nanos();
-        long wait = Math.max(paidNanos, now) - now - BURST_NANOS;
+        long wait = Math.max(busyUntilNanos, now) - now - BURST_NANOS;
         if (wait > WAIT_NANOS_MAX) {
             return false;
         }
-        paidNanos = Math.max(paidNanos, now) + cost(bytes);
+        busyUntilNanos = Math.max(busyUntilNanos, now) + cost(bytes);
         if (wait <= 0 && waiting.isEmpty()) {
             step.run();
         } else {
@@ -55,18 +55,18 @@ final class RateLimit {
     }
 
     /** Refunds the bytes of an admitted request that another limiter has rejected. */
-    void giveBack(long bytes) {
+    void refund(long bytes) {
         if (bytesPerSecond > 0) {
-            paidNanos -= cost(bytes);
+            busyUntilNanos -= cost(bytes);
         }
     }
 
     private long cost(long bytes) {
-        return (long) ((bytes + REQUEST_BYTES) * NANOS / bytesPerSecond);
+        return (long) ((bytes + REQUEST_BYTES) * NANOS_PER_SECOND / bytesPerSecond);
     }
 
     /** Returns whether this limiter is in the same state as a new one, so that it can be discarded. */
     boolean isIdle() {
-        return waiting.isEmpty() && paidNanos <= loop.clock().nanos();
+        return waiting.isEmpty() && busyUntilNanos <= loop.clock().nanos();
     }
 }

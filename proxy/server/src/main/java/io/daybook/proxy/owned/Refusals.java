@@ -21,7 +21,7 @@ public final class Refusals {
     }
 
     /** Returns the failure of a proxy that is draining or shutting down. */
-    static StreamException ending() {
+    static StreamException draining() {
         return new StreamException.Unavailable(
                 Outcome.NOT_APPLIED, "this proxy does not accept streams at the moment; use another proxy", null);
     }

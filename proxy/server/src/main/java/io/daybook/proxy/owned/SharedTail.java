@@ -30,22 +30,22 @@ import org.jspecify.annotations.Nullable;
 final class SharedTail {
     private static final int RECORDS_MAX = 10_000;
     private static final int CHUNK_BYTES = 1 << 20;
-    static final long KEPT_BYTES_MAX = 8 << 20;
+    static final long BUFFER_BYTES_MAX = 8 << 20;
     private static final Duration FOREVER = Duration.ofDays(36_500);
-    private static final Duration SEALED_CHECK = Duration.ofSeconds(1);
+    private static final Duration SEALED_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final LogStream stream;
     private final Loop loop;
     private final EndListener onEnd;
-    private final LongConsumer onKept;
+    private final LongConsumer onSizeChange;
     private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
     // The callbacks of the followers that wait for the next change.
     private final Set<Runnable> waiting = new LinkedHashSet<>();
     private @Nullable StreamReader reader;
-    private long keptBytes;
+    private long bufferedBytes;
     // The offset after the last buffered record, or -1 until the reader is open.
     private long next = -1;
-    private boolean over;
+    private boolean closed;
 
     /** Is notified when the shared tail stops. */
     interface EndListener {
@@ -75,17 +75,17 @@ final class SharedTail {
      * @param stored whether to buffer stored batches instead of decoded records
      * @param onSizeChange receives each change of the buffer's size in bytes, which may be negative
      */
-    SharedTail(LogStream stream, boolean stored, Loop loop, LongConsumer onKept, EndListener onEnd) {
+    SharedTail(LogStream stream, boolean stored, Loop loop, LongConsumer onSizeChange, EndListener onEnd) {
         this.stream = stream;
         this.onEnd = onEnd;
         this.loop = loop;
-        this.onKept = onKept;
+        this.onSizeChange = onSizeChange;
         loop.<StreamReader>adopt(stream.openReader(StartPosition.tail(), ReaderOptions.DEFAULT.withStored(stored)))
                 .onComplete(this::onOpened, failure -> end(null));
     }
 
     private void onOpened(StreamReader opened) {
-        if (over) {
+        if (closed) {
             opened.close();
             return;
         }
@@ -101,7 +101,7 @@ final class SharedTail {
     }
 
     private void onRecords(StreamReader from, Records records) {
-        if (over || !records.gaps().isEmpty()) {
+        if (closed || !records.gaps().isEmpty()) {
             end(null);
             return;
         }
@@ -119,14 +119,14 @@ final class SharedTail {
      * outage lasts longer.
      */
     private void onFailure(StreamReader from, Throwable failure) {
-        if (over || !(failure instanceof StreamException.Unavailable)) {
+        if (closed || !(failure instanceof StreamException.Unavailable)) {
             end(rollback(failure));
             return;
         }
         Futures.whenDone(loop.adopt(stream.tail()), loop, (tail, stillFailing) -> {
             if (stillFailing instanceof StreamException.Unavailable) {
                 end(stillFailing);
-            } else if (!over) {
+            } else if (!closed) {
                 read(from);
             }
         });
@@ -134,8 +134,8 @@ final class SharedTail {
 
     /** Keeps polling a sealed stream, because a metadata restore can undo the seal and lose the buffered records. */
     private void checkSealedLater(StreamReader from) {
-        loop.schedule(SEALED_CHECK.toNanos(), () -> {
-            if (over) {
+        loop.schedule(SEALED_CHECK_INTERVAL.toNanos(), () -> {
+            if (closed) {
                 return;
             }
             Futures.whenDone(loop.adopt(from.next(1, 1, Duration.ZERO)), loop, (records, failure) -> {
@@ -162,17 +162,17 @@ final class SharedTail {
         }
         chunks.add(new Chunk(next, records, bytes));
         next = records.endOffset(next);
-        keptBytes += bytes;
-        while (keptBytes > KEPT_BYTES_MAX && chunks.size() > 1) {
+        bufferedBytes += bytes;
+        while (bufferedBytes > BUFFER_BYTES_MAX && chunks.size() > 1) {
             bytes -= dropOldest();
         }
         wake();
-        onKept.accept(bytes);
+        onSizeChange.accept(bytes);
     }
 
     private long dropOldest() {
         long bytes = chunks.remove().bytes();
-        keptBytes -= bytes;
+        bufferedBytes -= bytes;
         return bytes;
     }
 
@@ -182,14 +182,14 @@ final class SharedTail {
      */
     long shrink(long bytesMax) {
         long dropped = 0;
-        while (keptBytes > bytesMax && !chunks.element().content().endOfStream()) {
+        while (bufferedBytes > bytesMax && !chunks.element().content().endOfStream()) {
             dropped += dropOldest();
         }
         return dropped;
     }
 
     private void end(@Nullable Throwable failure) {
-        if (!over) {
+        if (!closed) {
             if (failure != null) {
                 onEnd.failed(failure);
             }
@@ -199,9 +199,9 @@ final class SharedTail {
     }
 
     private void wake() {
-        List<Runnable> told = List.copyOf(waiting);
+        List<Runnable> callback = List.copyOf(waiting);
         waiting.clear();
-        told.forEach(Runnable::run);
+        callback.forEach(Runnable::run);
     }
 
     /** Returns the offset after the newest record that was read, or -1 until the reader is open. */
@@ -211,12 +211,12 @@ final class SharedTail {
 
     /** Returns whether the reader is still being opened, so that the start of the buffer is unknown. */
     boolean opening() {
-        return !over && next < 0;
+        return !closed && next < 0;
     }
 
     /** Returns whether {@link #take} can serve {@code offset}, either now or when the next record arrives. */
     boolean has(long offset) {
-        return !over
+        return !closed
                 && next >= 0
                 && offset <= next
                 && offset >= (chunks.isEmpty() ? next : chunks.peek().first());
@@ -232,8 +232,8 @@ final class SharedTail {
         Chunk found = null;
         while (newestFirst.hasNext()) {
             Chunk chunk = newestFirst.next();
-            boolean further = offset < chunk.next();
-            if (!further && !(chunk.content().endOfStream() && offset == next)) {
+            boolean endsAfterOffset = offset < chunk.next();
+            if (!endsAfterOffset && !(chunk.content().endOfStream() && offset == next)) {
                 break;
             }
             found = chunk;
@@ -259,34 +259,35 @@ final class SharedTail {
      * {@code maxBytes}.
      */
     private static Records batches(Records all, long offset, long maxBytes) {
-        List<StoredBatch> some = new ArrayList<>();
+        List<StoredBatch> selected = new ArrayList<>();
         long bytes = 0;
         for (StoredBatch batch : all.batches()) {
             if (batch.endOffset() > offset && bytes < maxBytes) {
-                some.add(batch);
+                selected.add(batch);
                 bytes += batch.bytes().length;
             }
         }
-        long end = some.isEmpty() ? offset : some.get(some.size() - 1).endOffset();
-        return new Records(List.of(), all.endOfStream() && end == all.endOffset(end), List.of(), some);
+        long end =
+                selected.isEmpty() ? offset : selected.get(selected.size() - 1).endOffset();
+        return new Records(List.of(), all.endOfStream() && end == all.endOffset(end), List.of(), selected);
     }
 
     /**
      * Registers a callback that runs once, when the reader has opened, records have arrived, or this tail is closed.
      */
-    void await(Runnable told) {
-        waiting.add(told);
+    void await(Runnable callback) {
+        waiting.add(callback);
     }
 
     /** Removes a callback that was registered with {@link #await}. */
-    void forget(Runnable told) {
-        waiting.remove(told);
+    void cancelAwait(Runnable callback) {
+        waiting.remove(callback);
     }
 
     void close() {
-        over = true;
-        onKept.accept(-keptBytes);
-        keptBytes = 0;
+        closed = true;
+        onSizeChange.accept(-bufferedBytes);
+        bufferedBytes = 0;
         chunks.clear();
         if (reader != null) {
             reader.close();

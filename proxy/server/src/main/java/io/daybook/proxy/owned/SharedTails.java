@@ -35,10 +35,10 @@ public final class SharedTails implements AutoCloseable {
     private final Loop loop;
     private final OwnedMetrics metrics;
     private final ProxyMemory memory;
-    private final long keptBytesMax;
+    private final long bufferedBytesMax;
     private final TreeMap<String, Followed> streams = new TreeMap<>();
     private final Set<Follower> followers = new LinkedHashSet<>();
-    private long keptBytes;
+    private long bufferedBytes;
     private boolean closed;
 
     /** Creates an instance with the default memory budgets for this JVM's heap. */
@@ -51,19 +51,19 @@ public final class SharedTails implements AutoCloseable {
      *
      * @param bufferMax the limit for the buffered records of all streams together
      */
-    public SharedTails(Namespace namespace, Loop loop, DataSize keptMax) {
-        this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), keptMax);
+    public SharedTails(Namespace namespace, Loop loop, DataSize bufferMax) {
+        this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), bufferMax);
     }
 
     public SharedTails(Namespace namespace, Loop loop, ProxyMemory memory) {
         this(namespace, loop, memory, memory.sharedTails());
     }
 
-    private SharedTails(Namespace namespace, Loop loop, ProxyMemory memory, DataSize keptMax) {
+    private SharedTails(Namespace namespace, Loop loop, ProxyMemory memory, DataSize bufferMax) {
         this.namespace = namespace;
         this.loop = loop;
         this.memory = memory;
-        this.keptBytesMax = keptMax.bytes();
+        this.bufferedBytesMax = bufferMax.bytes();
         this.metrics = new OwnedMetrics(namespace.metrics());
     }
 
@@ -207,28 +207,30 @@ public final class SharedTails implements AutoCloseable {
 
     /** Returns the shared tail of a followed stream, and opens it if necessary. */
     SharedTail tail(Followed followed, LogStream stream, boolean stored) {
-        SharedTail known = followed.tail;
-        if (known != null) {
-            return known;
+        SharedTail existing = followed.tail;
+        if (existing != null) {
+            return existing;
         }
-        SharedTail made = new SharedTail(stream, stored, loop, this::kept, followed);
+        SharedTail created = new SharedTail(stream, stored, loop, this::onSizeChange, followed);
         metrics.tails.add(1);
-        followed.tail = made;
-        return made;
+        followed.tail = created;
+        return created;
     }
 
     /**
      * Accounts for a change in the size of a shared tail. Above the limit, shrinks the largest tails until the total is
      * at most 7/8 of the limit, so that shrinking is rarely needed.
      */
-    private void kept(long more) {
-        keptBytes += more;
-        if (keptBytes <= keptBytesMax) {
+    private void onSizeChange(long deltaBytes) {
+        bufferedBytes += deltaBytes;
+        if (bufferedBytes <= bufferedBytesMax) {
             return;
         }
-        for (long most = SharedTail.KEPT_BYTES_MAX / 2; keptBytes > keptBytesMax / 8 * 7 && most > 0; most /= 2) {
+        for (long bytesMax = SharedTail.BUFFER_BYTES_MAX / 2;
+                bufferedBytes > bufferedBytesMax / 8 * 7 && bytesMax > 0;
+                bytesMax /= 2) {
             for (Followed each : streams.values()) {
-                keptBytes -= each.tail == null ? 0 : each.tail.shrink(most);
+                bufferedBytes -= each.tail == null ? 0 : each.tail.shrink(bytesMax);
             }
         }
     }

@@ -18,15 +18,15 @@ import java.util.function.Function;
 record StreamTask<T>(
         Target target,
         long bytes,
-        boolean again,
-        Function<StreamWriter, CompletableFuture<T>> step,
-        Promise<T> answer) {
+        boolean mayRetry,
+        Function<StreamWriter, CompletableFuture<T>> operation,
+        Promise<T> response) {
 
     StreamTask<T> withTarget(Target next) {
-        return new StreamTask<>(next, bytes, again, step, answer);
+        return new StreamTask<>(next, bytes, mayRetry, operation, response);
     }
 
-    StreamTask<T> forTheLastTime() {
-        return new StreamTask<>(target, bytes, false, step, answer);
+    StreamTask<T> withoutRetry() {
+        return new StreamTask<>(target, bytes, false, operation, response);
     }
 }

@@ -39,7 +39,7 @@ public final class StreamTransfers {
             StreamException backoff = table.backoffFailure(name, 0);
             boolean offered = existing != null && existing.isOffered();
             if (backoff != null || table.closed || table.draining || (offered && !handedOver)) {
-                throw backoff != null ? backoff : Refusals.ending();
+                throw backoff != null ? backoff : Refusals.draining();
             }
             OwnedStream stream = existing != null ? existing : table.acquire(Target.named(name), State.OPENING);
             if (stream.state == State.OWNED) {
@@ -54,7 +54,7 @@ public final class StreamTransfers {
 
     private Promise<Void> onTaken(OwnedStream stream, boolean handedOver) {
         if (stream.writer == null) {
-            return loop.failed(stream.failure == null ? Refusals.ending() : stream.failure);
+            return loop.failed(stream.failure == null ? Refusals.draining() : stream.failure);
         }
         if (handedOver) {
             // Opens a segment now, so that it is ready when the redirected clients arrive.
@@ -79,7 +79,7 @@ public final class StreamTransfers {
      */
     public Promise<Void> give(String name, String to) {
         return run(() -> placement
-                .look()
+                .refresh()
                 .thenCompose(refreshed -> {
                     OwnedStream stream = table.get(name);
                     if (!placement.others().contains(to)) {
@@ -106,7 +106,7 @@ public final class StreamTransfers {
         return run(() -> {
             table.draining = true;
             return placement
-                    .look()
+                    .refresh()
                     .thenCompose(refreshed -> Async.forEachWhile(
                             loop, table.owned(), DRAIN_PARALLELISM, () -> table.draining, this::handOverIfOwned));
         });

@@ -33,7 +33,7 @@ final class OwnerRouter {
             long bytes,
             Function<Target, CompletableFuture<T>> local,
             Function<Route, CompletableFuture<T>> remote) {
-        Target named = new Target(stream.name(), stream.idOrZero(), "").by(caller.quotaName());
+        Target named = new Target(stream.name(), stream.idOrZero(), "").withCaller(caller.quotaName());
         return owned.identify(named, bytes)
                 .thenCompose(target -> local.apply(target).exceptionallyCompose(failure -> {
                     String owner = Redirects.proxyBehind(failure);
@@ -44,7 +44,7 @@ final class OwnerRouter {
                             owner, target.name(), new StreamId(target.id()), caller.hops() + 1, caller.quotaName());
                     return remote.apply(route)
                             .exceptionallyCompose(remoteFailure -> wasNotServed(remoteFailure)
-                                    ? local.apply(target.withGone(owner))
+                                    ? local.apply(target.withUnreachableProxy(owner))
                                     : CompletableFuture.failedFuture(remoteFailure));
                 }))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(retriableIfMoving(failure)));

@@ -31,7 +31,7 @@ public final class ProxyOperations {
 
     /** Returns the sorted names of the streams that this proxy owns. */
     public CompletableFuture<List<String>> ownedStreams(Caller caller) {
-        return dispatcher.run(caller, Action.LIST_OWNED, "", cleanup -> owned.names());
+        return dispatcher.run(caller, Action.LIST_OWNED, "", cleanup -> owned.nameChanges());
     }
 
     /** Hands all streams to other proxies, and accepts no more until {@link #resume}. */

@@ -66,9 +66,9 @@ public final class WriteOperations {
     public Appends openSession(Caller caller, StreamRef stream, Optional<String> unreachable) {
         caller.authorize(Action.APPEND, stream.name());
         Target target = new Target(stream.name(), stream.idOrZero(), unreachable.orElse(""))
-                .notWaiting()
-                .by(caller.quotaName());
-        Appends ordered = owned.inOrder(target, caller.hops());
+                .presumingAlive()
+                .withCaller(caller.quotaName());
+        Appends ordered = owned.openSession(target, caller.hops());
         return new Appends() {
             /** Throws Invalid if there are no records. The adapter must not pass on later appends then. */
             @Override

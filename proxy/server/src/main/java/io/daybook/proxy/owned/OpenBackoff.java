@@ -1,0 +1,69 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.time.Clock;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delays new attempts to open streams that failed to open. The backoff is one second after the first failure, and
+ * doubles after each further one.
+ *
+ * <p>Thread safety: belongs to the loop.
+ */
+final class OpenBackoff {
+    private static final long INITIAL_NANOS = 1_000_000_000;
+    // Well below the minute for which clients retry.
+    private static final long BACKOFF_NANOS_MAX = 16 * INITIAL_NANOS;
+
+    private final Clock clock;
+    private final TreeMap<String, Entry> entries = new TreeMap<>();
+
+    private record Entry(long id, long untilNanos, long nanos, String reason) {}
+
+    OpenBackoff(Clock clock) {
+        this.clock = clock;
+    }
+
+    /** Records the outcome of an attempt to open a stream. {@code failure} is null if the attempt succeeded. */
+    void recordAttempt(String stream, long id, @Nullable Throwable failure) {
+        if (failure instanceof StreamException known && needsBackoff(known.code())) {
+            Entry last = entries.get(stream);
+            long nanos = last == null ? INITIAL_NANOS : Math.min(BACKOFF_NANOS_MAX, last.nanos() * 2);
+            entries.put(stream, new Entry(id, clock.nanos() + nanos, nanos, String.valueOf(known.getMessage())));
+        } else {
+            entries.remove(stream);
+        }
+    }
+
+    private static boolean needsBackoff(StreamException.Code code) {
+        return switch (code) {
+            case UNAVAILABLE, CORRUPT, DATA_LOSS -> true;
+            default -> false;
+        };
+    }
+
+    /**
+     * Returns the failure to report while {@code stream} is in backoff, or null. If {@code id} is not 0, only failures
+     * of the stream with that id count.
+     */
+    @Nullable
+    StreamException pendingFailure(String stream, long id) {
+        Entry entry = entries.get(stream);
+        if (entry == null || entry.untilNanos() <= clock.nanos() || (id != 0 && id != entry.id())) {
+            return null;
+        }
+        long millis = (entry.untilNanos() - clock.nanos()) / 1_000_000 + 1;
+        return new StreamException.Unavailable(
+                Outcome.NOT_APPLIED,
+                "stream %s could not be opened, and will be retried in %d ms: %s"
+                        .formatted(stream, millis, entry.reason()),
+                null);
+    }
+
+    /** Forgets the streams whose backoff ended long ago. */
+    void removeExpired() {
+        entries.values().removeIf(entry -> entry.untilNanos() + BACKOFF_NANOS_MAX < clock.nanos());
+    }
+}
