@@ -120,7 +120,7 @@ class BookieFilesTest {
 
         assertThat(renamed.code()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(renamed.text())
-                .contains("belongs to bookie " + cluster.id(0) + ", but this cluster knows no bookie other")
+                .contains("belongs to bookie " + cluster.id(0) + ", but this cluster has no bookie other")
                 .contains("start the bookie that it belongs to: daybook bookie start --journal ")
                 .endsWith(" --set bookie.id=\n")
                 .doesNotContain("bookie.id=other");

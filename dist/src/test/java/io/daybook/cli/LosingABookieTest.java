@@ -53,7 +53,7 @@ class LosingABookieTest {
             cluster.stop(2);
             Ran unsure = onMachine(cluster, "rejoin", bookie);
             assertThat(unsure.code()).isEqualTo(ExitCode.REFUSED);
-            assertThat(unsure.text()).containsPattern("0 +0 +1 +bookie b\\d does not answer, bookie b\\d does not");
+            assertThat(unsure.text()).containsPattern("0 +0 +1 +bookie b\\d does not respond, bookie b\\d does not");
             cluster.restart(1);
             cluster.restart(2);
 

@@ -15,13 +15,21 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Finds ledgers of this bookie that were deleted without a tombstone, as stock clients do.
+ * Deletes the ledgers of this bookie that were deleted from the metadata without a tombstone, as BookKeeper clients do.
  *
- * <p>That a ledger is missing must be proved (R66): the ledgers here are listed before those in metadata; that list is complete, or nothing follows from it; the
- * ledger is missing in it again after {@link GcConfig#absenceConfirmation}; and a read of its record that cannot be stale finds none. Belongs to its loop.
+ * <p>A ledger is deleted only if all of these conditions hold (R66):
+ *
+ * <ul>
+ *   <li>It was stored on this bookie before the ledgers in the metadata were listed.
+ *   <li>It is missing from that listing, and the listing is complete.
+ *   <li>It is still missing from a listing at least {@link GcConfig#absenceConfirmation} later.
+ *   <li>A linearizable read of its metadata finds nothing.
+ * </ul>
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class AbsenceScan {
-    private static final int PAGE = 10_000; // ledgers
+    private static final int PAGE = 10_000;
 
     private final TieredEntryStore store;
     private final LedgerMetadataStore records;
@@ -31,7 +39,8 @@ final class AbsenceScan {
     private final Loop loop;
     private final DeletionLog log =
             new DeletionLog("they have been missing from the metadata for bookie.gc.absence-confirmation");
-    private final TreeMap<Long, Long> missing = new TreeMap<>(); // ledgers, since when (ns)
+    // The ledgers that were missing in the last scan, each with the time in nanoseconds when it was first missing.
+    private final TreeMap<Long, Long> missing = new TreeMap<>();
 
     AbsenceScan(
             TieredEntryStore store,
@@ -48,7 +57,7 @@ final class AbsenceScan {
         this.loop = loop;
     }
 
-    /** Scans once; fails, with nothing concluded, if a list is not complete. */
+    /** Runs one scan. If a listing is incomplete, the promise fails and no ledger is deleted. */
     Promise<Void> run() {
         return local(-1, new ArrayList<>())
                 .thenCompose(here -> records.list(loop).thenApply(listed -> compare(here, listed)))
@@ -66,7 +75,10 @@ final class AbsenceScan {
         });
     }
 
-    /** Notes what is missing, and returns what has been for long enough. Both lists ascend. */
+    /**
+     * Updates the set of missing ledgers, and returns those that have been missing for the confirmation period. Both
+     * arrays must be sorted in ascending order.
+     */
     private List<Long> compare(long[] here, long[] listed) {
         long now = loop.clock().nanos();
         TreeMap<Long, Long> still = new TreeMap<>();
@@ -92,7 +104,7 @@ final class AbsenceScan {
                 .thenCompose(record -> record == null && permitted.getAsBoolean() ? delete(id) : loop.completed(null));
     }
 
-    /** A ledger that cannot be deleted now is found again by the next scan. */
+    /** Deletes a ledger's entries. If that fails, the next scan finds the ledger again. */
     private Promise<Void> delete(long id) {
         Promise<Status> deleted = loop.promise();
         ledgers.markDeleted(id, deleted::complete);

@@ -6,10 +6,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Logs the ledgers that garbage collection deletes for one reason: the first few of a round one by one, the others in
- * batches.
+ * Logs the ledgers that garbage collection deletes for one reason. The first few ledgers of a round get one line each,
+ * and the others are logged in batches.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class DeletionLog {
     private static final int SINGLE_LINES_PER_ROUND = 10;

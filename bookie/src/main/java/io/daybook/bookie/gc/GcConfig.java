@@ -5,20 +5,34 @@ import io.daybook.base.error.Check;
 import java.time.Duration;
 
 /**
- * How a bookie frees the room of deleted ledgers: section {@code bookie.gc} of the configuration file.
+ * The configuration of garbage collection, which frees the disk space of deleted ledgers on a bookie. It corresponds to
+ * the section {@code bookie.gc} of the configuration file.
  *
- * @param every time between two looks for garbage
- * @param absenceConfirmation how long a ledger must be missing in metadata, without a tombstone, before it counts as deleted (R66)
+ * @param every the interval between two garbage collections
+ * @param absenceConfirmation how long a ledger without a tombstone must be missing from the metadata before it counts
+ *     as deleted
  */
 public record GcConfig(Duration every, Duration absenceConfirmation) {
 
+    /** The default: a collection every 10 minutes, and a confirmation period of one hour. */
     public static final GcConfig DEFAULT = new GcConfig(Duration.ofMinutes(10), Duration.ofHours(1));
 
+    /**
+     * Validates the values.
+     *
+     * @throws IllegalArgumentException if {@code every} is not positive, or {@code absenceConfirmation} is negative
+     */
     public GcConfig {
-        Check.argument(!every.isNegative() && !every.isZero(), "gc.wait must be more than 0");
-        Check.argument(!absenceConfirmation.isNegative(), "gc.absence-confirmation must be 0 or more");
+        Check.argument(!every.isNegative() && !every.isZero(), "gc.wait must be greater than 0");
+        Check.argument(!absenceConfirmation.isNegative(), "gc.absence-confirmation must not be negative");
     }
 
+    /**
+     * Reads the configuration from a section of the configuration file.
+     *
+     * @param section the section {@code bookie.gc}, which also collects the problems with invalid values
+     * @return the configuration, with defaults for the settings that are absent
+     */
     public static GcConfig from(ConfigSection section) {
         return new GcConfig(
                 section.duration("wait", DEFAULT.every, Duration.ofSeconds(1), Duration.ofDays(1)),

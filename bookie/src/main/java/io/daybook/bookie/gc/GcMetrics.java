@@ -4,7 +4,7 @@ import io.daybook.base.metrics.Counter;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
 
-/** What garbage collection measures. Written by its loop. */
+/** The metrics of garbage collection. Only the bookie's control loop updates them. */
 final class GcMetrics {
     final Timer rounds;
     final Counter failures;

@@ -4,20 +4,27 @@ import io.daybook.bookie.ledger.HostedLedger;
 import io.daybook.bookie.ledger.StatusCallback;
 import io.daybook.ledger.protocol.Status;
 
-/** The ledgers of this bookie, each on the loop that owns it; answers come there. */
+/**
+ * The operations that garbage collection needs on this bookie's ledgers. Each operation runs on the loop that owns the
+ * ledger, and its callback is called on that loop.
+ */
 public interface LocalLedgers {
 
-    /** Whether anything of a ledger is here; see {@link HostedLedger#present}. */
+    /** Reports whether this bookie stores any data of a ledger; see {@link HostedLedger#present}. */
     void present(long ledgerId, StatusCallback answer);
 
-    /** Tells a ledger that it was deleted; see {@link HostedLedger#markDeleted}. */
+    /** Marks a ledger as deleted; see {@link HostedLedger#markDeleted}. */
     void markDeleted(long ledgerId, StatusCallback answer);
 
-    /** Begins to watch a copy that may be one too many; see {@link HostedLedger#markSurplus}. */
+    /**
+     * Marks the local copy of a ledger as a candidate for removal, because the ledger's metadata no longer lists this
+     * bookie; see {@link HostedLedger#markSurplus}.
+     */
     default void markLeaving(long ledgerId) {}
 
-    /** Drops such a copy; see {@link HostedLedger#dropSurplus}. */
+    /** Drops a copy that was marked with {@link #markSurplus}; see {@link HostedLedger#dropSurplus}. */
     default void dropLeaving(long ledgerId, StatusCallback answer) {
-        answer.done(Status.BUSY); // nothing was watched
+        // The default markSurplus() marks nothing, so no copy can be dropped.
+        answer.done(Status.BUSY);
     }
 }

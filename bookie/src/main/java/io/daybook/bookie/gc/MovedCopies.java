@@ -22,17 +22,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drops what this bookie has of sealed ledgers that do not name it any more (R68): their copies were moved while it was away, or by an order.
+ * Drops this bookie's copies of closed ledgers whose metadata no longer lists the bookie (R68). Such copies remain
+ * after a drain, or when the ledgers were re-replicated while the bookie was down.
  *
- * <p>Looks at one ledger after the other with pauses, so that the metadata store has no more to do for many ledgers than for few. A copy is dropped if it is still
- * one too many after {@link GcConfig#absenceConfirmation}, nobody restored entries here meanwhile, and no repair of the ledger is due or under way. Belongs to its loop.
+ * <p>The ledgers are checked one at a time with a delay between them, so the load on the metadata store does not grow
+ * with their number. A copy is dropped only if all of these conditions hold:
+ *
+ * <ul>
+ *   <li>The metadata still does not list this bookie after {@link GcConfig#absenceConfirmation}.
+ *   <li>No repair or recovery has written entries of the ledger to this bookie in that time.
+ *   <li>The ledger is neither marked for repair nor being repaired.
+ * </ul>
+ *
+ * <p>Thread safety: confined to its loop.
  */
 public final class MovedCopies {
     private static final Logger LOG = LoggerFactory.getLogger(MovedCopies.class);
     private static final Duration PAUSE = Duration.ofMillis(200);
-    private static final Duration PAUSE_HURRIED = Duration.ofMillis(20); // while room is short
-    private static final int PAGE = 1000; // ledgers
-    private static final int LEAVING_MAX = 10_000; // each stays in memory
+    private static final Duration PAUSE_HURRIED = Duration.ofMillis(20);
+    private static final int PAGE = 1000;
+    // Limits memory use, because the state of each candidate ledger stays in memory.
+    private static final int LEAVING_MAX = 10_000;
 
     private final TieredEntryStore store;
     private final LedgerMetadataStore records;
@@ -43,17 +53,23 @@ public final class MovedCopies {
     private final Duration confirmation;
     private final Loop loop;
     private final PeriodicTask steps;
+    // The ledgers whose copies may be dropped, each with the time in nanoseconds when it was found, oldest first.
     private final LinkedHashMap<Long, Long> leaving =
-            new LinkedHashMap<>(); // ledgers, since when (ns); the first for longest
+            new LinkedHashMap<>();
 
     private long[] page = {};
-    private int at; // in the page
-    private long roundNanos; // when the next one may begin
+    private int at;
+    // The earliest start of the next pass over all ledgers.
+    private long roundNanos;
     private BooleanSupplier permitted = () -> true;
     private boolean hurried;
     private boolean suspended;
 
-    /** @param confirmation how long a copy has to be one too many */
+    /**
+     * Creates an instance that does nothing until it is started.
+     *
+     * @param confirmation how long a copy must have been unlisted before it is dropped
+     */
     public MovedCopies(
             TieredEntryStore store,
             LedgerMetadataStore records,
@@ -88,12 +104,12 @@ public final class MovedCopies {
         steps.close();
     }
 
-    /** Says whether room is short. */
+    /** Sets whether disk space is low, in which case ledgers are checked at a higher rate. */
     public void hurry(boolean on) {
         hurried = on;
     }
 
-    /** Drops nothing more until it is told to go on. */
+    /** Suspends or resumes the removal of copies. */
     public void suspend(boolean on) {
         suspended = on;
     }
@@ -102,7 +118,7 @@ public final class MovedCopies {
         return Duration.ofNanos(Math.max((hurried ? PAUSE_HURRIED : PAUSE).toNanos(), idleNanos()));
     }
 
-    /** How long there is nothing to do. */
+    /** Returns the time until the next step has work to do; zero or less if it has work now. */
     private long idleNanos() {
         if (at < page.length || page.length == PAGE) {
             return 0;
@@ -137,7 +153,9 @@ public final class MovedCopies {
         });
     }
 
-    /** Goes on to the next ledgers, or to the first ones again. */
+    /**
+     * Loads the next page of ledger ids. After the last page, starts again with the first when the next pass is due.
+     */
     private Promise<Void> turn(long now) {
         boolean over = page.length < PAGE;
         if (over && now < roundNanos) {
@@ -153,7 +171,8 @@ public final class MovedCopies {
     }
 
     private Promise<Void> look(long id) {
-        if (leaving.containsKey(id)) { // to mark it again would hide that entries were restored since
+        if (leaving.containsKey(id)) {
+            // Marking the ledger again would hide that entries were written since it was first marked.
             return loop.completed(null);
         }
         return records.read(new LedgerId(id), loop).thenAccept(record -> {

@@ -18,13 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a bookie's {@linkplain Heartbeats heartbeats}, and reacts if the metadata has lost one: it stops garbage
- * collection in the cluster, advances the ledger id generator, and restores the bookie's identity.
+ * Detects that the metadata was restored from a backup. It writes a bookie's {@linkplain Heartbeats heartbeats}, and
+ * treats a heartbeat that has disappeared from the metadata as a restore. It then advances the ledger id generator,
+ * stops garbage collection in the whole cluster, and writes the bookie's identity back.
  *
- * <p>The next heartbeat is written only after these steps, so a crash repeats them. A heartbeat is saved on disk only
- * after the metadata store has it, so a crash causes no false alarm.
+ * <p>The next heartbeat is written only after these steps, so they are repeated after a crash. A heartbeat is saved on
+ * disk only after the metadata store has it, so a crash causes no false alarm.
  *
- * <p>Thread safety: belongs to the control loop. Calls must not overlap.
+ * <p>Thread safety: confined to the control loop. Calls must not overlap.
  */
 final class RestoreDetector {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreDetector.class);
@@ -40,7 +41,7 @@ final class RestoreDetector {
 
     private @Nullable Heartbeat last;
 
-    /** The node as this process last wrote it. */
+    /** The heartbeat node, with its version, as this process last wrote it. */
     private @Nullable Versioned<Heartbeat> written;
 
     /** Whether a restore was detected and the reaction is not known to be complete. */
@@ -48,7 +49,10 @@ final class RestoreDetector {
 
     private boolean detected;
 
-    /** The highest ledger before the last heartbeat, which may have been sent before a restore and applied after it. */
+    /**
+     * The highest ledger id in the heartbeat before the last one. The last heartbeat is not reliable for this purpose:
+     * it may have been sent before a restore and applied after it.
+     */
     private long highestBeforeLast = Long.MAX_VALUE;
 
     RestoreDetector(
@@ -67,7 +71,9 @@ final class RestoreDetector {
         this.loop = places.loop();
     }
 
-    /** Reads the state on disk. Completes with whether garbage collection was stopped when it was saved. */
+    /**
+     * Reads the heartbeat that is saved on disk. Completes with true if garbage collection was stopped at that time.
+     */
     Promise<Boolean> load() {
         return files.read().thenCompose(saved -> {
             if (saved != null) {
@@ -80,7 +86,10 @@ final class RestoreDetector {
         });
     }
 
-    /** Writes the next heartbeat. Completes with false, and writes nothing, if the last one is no longer there. */
+    /**
+     * Writes the next heartbeat. Completes with false, and writes nothing, if the metadata no longer has the previous
+     * one.
+     */
     Promise<Boolean> beat() {
         return written == null || reacting ? loop.completed(false) : write(written, -1);
     }
@@ -103,7 +112,7 @@ final class RestoreDetector {
                 });
     }
 
-    /** Returns whether a restore was detected since the last call. */
+    /** Returns whether a restore was detected since the previous call of this method. */
     boolean takeDetected() {
         boolean result = detected;
         detected = false;
@@ -124,7 +133,11 @@ final class RestoreDetector {
         return covered ? loop.completed(false) : creationLost(highest);
     }
 
-    /** Checks a ledger that arrived after the last heartbeat. BookKeeper's clients delete ledgers without a tombstone. */
+    /**
+     * Completes with whether the metadata has lost the creation of a ledger that this bookie received after its last
+     * heartbeat. Missing metadata alone does not prove that, because BookKeeper clients delete ledgers without a
+     * tombstone.
+     */
     private Promise<Boolean> creationLost(long ledger) {
         return survey.creationToken(ledger)
                 .thenCompose(token -> token == 0 ? loop.<@Nullable Reason>completed(null) : survey.classify(ledger))
@@ -133,12 +146,12 @@ final class RestoreDetector {
                         : loop.completed(reason == Reason.REUSED));
     }
 
-    /** Completes with the lowest ledger id that may be issued from now on. */
+    /** Performs the steps that follow a restore. Completes with the lowest ledger id that may be issued from now on. */
     private Promise<Long> react() {
         if (!reacting) {
             reacting = true;
             LOG.error(
-                    "the metadata has gone back in time, probably because ZooKeeper was restored from a backup; bookie {}"
+                    "the metadata is older than it was before, probably because ZooKeeper was restored from a backup; bookie {}"
                             + " stops garbage collection in the cluster; see 'daybook cluster restore-report'",
                     identity.bookie());
         }

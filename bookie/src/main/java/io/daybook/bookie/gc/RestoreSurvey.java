@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the ledgers that a bookie stores with the metadata. It deletes nothing, but passes reused ids to the {@link
- * LedgerGuard}.
+ * Compares the ledgers that a bookie stores with the metadata, to find the ledgers that a restore has lost. It deletes
+ * nothing, but reports reused ledger ids to the {@link LedgerGuard}.
  *
- * <p>Thread safety: belongs to the control loop.
+ * <p>Thread safety: confined to the control loop.
  */
 final class RestoreSurvey {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreSurvey.class);
@@ -68,7 +68,7 @@ final class RestoreSurvey {
         });
     }
 
-    /** Tells the guard about the ledgers in the store's files that are above its highest id. */
+    /** Reports to the guard all ledgers in the store's files whose ids are greater than {@code after}. */
     Promise<Void> findHighestAfter(long after) {
         return store.ledgers(after, PAGE, loop).thenCompose(page -> {
             Arrays.stream(page).forEach(guard::noteLedger);
@@ -128,7 +128,8 @@ final class RestoreSurvey {
                     ? 0
                     : KeyRecord.decode(id, key).creationToken();
         } catch (BookieException.Damaged damaged) {
-            // All requests for such a ledger fail, so it cannot be mixed with another one.
+            // All requests for a ledger with a damaged key record fail, so its entries cannot be mixed with those of a
+            // newer ledger.
             LOG.warn("cannot compare a ledger with its metadata: {}", damaged.getMessage());
             return 0;
         }

@@ -25,13 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Protects a bookie's data from metadata that was restored from a backup.
+ * Protects a bookie's data when the metadata is restored from a backup.
  *
  * <p>It runs the {@link RestoreDetector} periodically, for every new ledger, and after every change of the metadata
  * session. Until that check has passed, the bookie neither registers nor deletes a ledger. While {@link RestoreReports}
- * says that garbage collection is stopped, the bookie deletes no ledger and publishes what the metadata lacks.
+ * says that garbage collection is stopped, the bookie deletes no ledger, and publishes a report of the ledgers that the
+ * metadata does not account for.
  *
- * <p>Thread safety: belongs to the control loop, except for {@link #guard}.
+ * <p>Thread safety: confined to the control loop, except for {@link #guard}.
  */
 public final class RestoreWatch {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreWatch.class);
@@ -41,7 +42,10 @@ public final class RestoreWatch {
     private static final long BUSY_NANOS = Duration.ofMinutes(1).toNanos();
     private static final long IDLE_SAVE_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** Lets new ledgers share a heartbeat, and keeps its disk sync away from their first entries. */
+    /**
+     * Delays a heartbeat so that several new ledgers share it, and so that its disk sync does not slow down their first
+     * entries.
+     */
     private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(100);
 
     private static final Duration SURVEY_RETRY = Duration.ofSeconds(5);
@@ -63,7 +67,7 @@ public final class RestoreWatch {
     private Promise<Void> saving;
     private Runnable onStopOrResume = () -> {};
 
-    /** Counts the events after which the metadata has to be verified again. */
+    /** Counts the events, such as a session change, that invalidate the last verification of the metadata. */
     private long doubts;
 
     private long verifiedDoubts = -1;
@@ -72,7 +76,10 @@ public final class RestoreWatch {
     private volatile long activeNanos;
     private volatile boolean stopped;
 
-    /** True from the time that collection stops until the reused ids have been cleaned up after it resumes. */
+    /**
+     * True from the time that garbage collection stops until it has resumed and the old ledgers of reused ids have been
+     * deleted.
+     */
     private boolean unresolved;
 
     private boolean surveyDue;
@@ -138,7 +145,7 @@ public final class RestoreWatch {
         return isVerified() && !unresolved;
     }
 
-    /** Sets the callback for the moments at which collection stops and resumes. */
+    /** Sets a callback that runs whenever garbage collection stops or resumes. */
     void onStopOrResume(Runnable callback) {
         onStopOrResume = callback;
     }
@@ -208,7 +215,8 @@ public final class RestoreWatch {
         long session = metadata.sessionId();
         return detector.verify()
                 .thenCompose(done -> reports.collectionStopped(loop))
-                // The second heartbeat is lost with the node that was just read, so a restore cannot pass for a resume.
+                // A restore can remove the stop node, which would look like a resume. Such a restore also removes the
+                // heartbeat that verify() has just written, so this second heartbeat would fail.
                 .thenCompose(stoppedNow -> detector.beat().thenCompose(written -> {
                     if (!written) {
                         return verify();
@@ -247,7 +255,10 @@ public final class RestoreWatch {
         return saving;
     }
 
-    /** Publishes the report while collection is stopped, and otherwise deletes the old ledgers of reused ids. */
+    /**
+     * Publishes the report while garbage collection is stopped. Otherwise deletes the old ledgers whose ids were
+     * reused.
+     */
     private Promise<Void> resolve() {
         if (!unresolved && guard.reusedIds().isEmpty()) {
             surveyDue = false;

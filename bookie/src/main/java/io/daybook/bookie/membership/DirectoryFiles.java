@@ -23,9 +23,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two files that say whose a directory is. Belongs to its loop.
+ * Reads and writes the two files that record which bookie owns a directory: the cookie ({@code VERSION}) and the
+ * identity ({@code IDENTITY}).
  *
- * <p>Each file is written beside its place, synced, renamed and the directory synced, so that after a crash it is there whole or not at all.
+ * <p>A file is written under a temporary name, synced and renamed, and then its directory is synced. A crash therefore
+ * never leaves a partial file.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class DirectoryFiles {
     private static final int FILE_BYTES_MAX = 1 << 20;
@@ -37,11 +41,11 @@ final class DirectoryFiles {
     private final Loop loop;
 
     /**
-     * What was found in a directory.
+     * The contents of a directory.
      *
-     * @param cookie content of VERSION, null if there is none
-     * @param identity content of IDENTITY, null if there is none
-     * @param data name of something else that lies there, null if nothing does
+     * @param cookie the content of {@code VERSION}, or null if that file does not exist
+     * @param identity the content of {@code IDENTITY}, or null if that file does not exist
+     * @param data the name of any other file or subdirectory, or null if there is none
      */
     record Found(
             Path directory,
@@ -49,19 +53,27 @@ final class DirectoryFiles {
             byte @Nullable [] identity,
             @Nullable String data) {
 
-        /** Whether nobody's data was ever here; a name may be reserved for the bookie that is to be made of it. */
+        /**
+         * Returns whether no bookie has used the directory. It may contain the reservation of an id for a new bookie.
+         */
         boolean untouched() {
             return cookie == null && data == null && (identity == null || reserved() != null);
         }
 
-        /** What was written here before the bookie was made: its name. Null if it has been made, or nothing can be read. */
+        /**
+         * Returns the identity that reserves an id for a new bookie, or null if the identity is absent, unreadable or
+         * already formatted.
+         */
         @Nullable
         BookieIdentity reserved() {
             BookieIdentity own = identity == null ? null : read(identity, BookieIdentity::decode);
             return own == null || own.formatted() ? null : own;
         }
 
-        /** Whose directory it is, null if it is nobody's, or nothing can be read. */
+        /**
+         * Returns the bookie that owns the directory, or null if the directory has no owner or its files are
+         * unreadable.
+         */
         @Nullable
         BookieId owner() {
             BookieIdentity own = identity == null ? null : read(identity, BookieIdentity::decode);
@@ -87,14 +99,16 @@ final class DirectoryFiles {
         this.loop = loop;
     }
 
-    /** Those of each directory. */
+    /** Returns one instance for each directory of {@code layout}. */
     static List<DirectoryFiles> of(Layout layout, Identity.Places places) {
         return layout.all().stream()
                 .map(directory -> new DirectoryFiles(places.disk(), directory, places.loop()))
                 .toList();
     }
 
-    /** The name under which it stands in the metadata store, whatever folder the process runs in. */
+    /**
+     * Returns the absolute path, which identifies the directory in the metadata regardless of the working directory.
+     */
     String name() {
         return name(directory);
     }
@@ -103,12 +117,12 @@ final class DirectoryFiles {
         return directory.toAbsolutePath().normalize().toString();
     }
 
-    /** What is in each of {@code all}, in their order. */
+    /** Reads the contents of all directories, and returns them in the same order. */
     static Promise<List<Found>> look(List<DirectoryFiles> all, Loop loop) {
         return Async.map(loop, all, 1, DirectoryFiles::look);
     }
 
-    /** Looks without changing anything; a directory that does not exist is empty. */
+    /** Reads the contents of the directory without changing it. A directory that does not exist counts as empty. */
     Promise<Found> look() {
         Path cookie = Layout.cookie(directory);
         Path identity = Layout.identity(directory);
@@ -120,12 +134,12 @@ final class DirectoryFiles {
                                         .thenApply(id -> new Found(directory, version, id, data(names, files))))));
     }
 
-    /** Writes both files and makes them durable, over what is there. */
+    /** Creates the directory if necessary, and durably writes or replaces both files. */
     Promise<Void> write(byte[] cookie, byte[] identity) {
         return make().thenCompose(made -> rewrite(cookie, identity));
     }
 
-    /** Writes the name of the bookie that is to be made here, and nothing else. */
+    /** Creates the directory if necessary, and writes only the identity file, to reserve an id for a new bookie. */
     Promise<Void> reserve(byte[] identity) {
         return make().thenCompose(made -> replace(Layout.identity(directory), identity));
     }
@@ -137,7 +151,9 @@ final class DirectoryFiles {
                 .thenCompose(synced -> disk.syncDirectory(directory, loop));
     }
 
-    /** The same where they are already; makes no directory, so that it fails on the empty one that an unmounted disk leaves. */
+    /**
+     * Durably replaces both files. It creates no directory, so it fails on the empty mount point of an unmounted disk.
+     */
     Promise<Void> rewrite(byte[] cookie, byte[] identity) {
         return replace(Layout.identity(directory), identity)
                 .thenCompose(written -> replace(Layout.cookie(directory), cookie));
@@ -163,7 +179,7 @@ final class DirectoryFiles {
     private static Promise<byte[]> content(DiskFile file, long size) {
         if (size > FILE_BYTES_MAX) {
             throw new CompletionException(
-                    new IOException("%s holds %d bytes, more than such a file ever has".formatted(file.path(), size)));
+                    new IOException("%s has %d bytes, which is too large for a cookie or identity file".formatted(file.path(), size)));
         }
         ByteBuf buffer = Unpooled.buffer((int) size);
         return file.read(0, (int) size, buffer).thenApply(count -> {
@@ -190,7 +206,7 @@ final class DirectoryFiles {
     private static Path parent(Path file) {
         Path parent = file.getParent();
         if (parent == null) {
-            throw new IllegalArgumentException(file + " lies in no directory");
+            throw new IllegalArgumentException(file + " has no parent directory");
         }
         return parent;
     }

@@ -16,14 +16,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes what a bookie's earlier sessions left on the lists, which would stand there until they expire.
+ * Removes the registrations that a bookie's earlier metadata sessions have left in the bookie registry. Otherwise the
+ * bookie could not register until those sessions expire.
  *
- * <p>A node with this process's boot number is its own. Of any other, only a living process can tell: it puts back at once what is changed in its node ({@link
- * Registration}). So the node is changed, and removed if nobody has touched it 1.2 seconds later. A living process may pause to collect garbage, or have a slow
- * way to the metadata store; a restarted bookie, whose store opens meanwhile, should serve within two seconds. Belongs to its loop.
+ * <p>A node with this process's boot number is deleted immediately. Any other node may belong to a process that is
+ * still alive, so it is probed. A live process reverts every change to its node (see {@link Registration}). This class
+ * therefore modifies the node, and deletes it only if it has not changed again after 1.2 seconds.
+ *
+ * <p>That timeout is a compromise. It must allow for a JVM pause or a slow metadata connection of a live process. But a
+ * restarted bookie, which opens its store during the probe, should serve requests within two seconds.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class EarlierRegistration {
-    private static final String ASKED = "daybook.asked"; // property: boot number of who wants to know
+    // The property that a probe adds to the node. Its value is the boot number of the probing process.
+    private static final String ASKED = "daybook.asked";
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(1200);
 
     private final BookieId bookie;
@@ -42,7 +49,10 @@ final class EarlierRegistration {
         this.loop = loop;
     }
 
-    /** Completes with true once no other session's node is on the lists, false if the process of one lives. */
+    /**
+     * Completes with true when no other session has this bookie registered, or with false if such a session's process
+     * is alive.
+     */
     Promise<Boolean> remove() {
         return remove(false).thenCompose(removed -> removed ? remove(true) : loop.completed(false));
     }
@@ -55,7 +65,8 @@ final class EarlierRegistration {
             }
             BookieServiceInfo found = read(node);
             if (found == null) {
-                return loop.completed(false); // not one of ours
+                // The node was not written by Daybook, so its owner would not respond to a probe.
+                return loop.completed(false);
             }
             return !boot.isEmpty() && boot.equals(found.properties().get(BookieServiceInfo.BOOT))
                     ? delete(path, node.version())

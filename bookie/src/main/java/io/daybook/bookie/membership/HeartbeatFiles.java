@@ -22,13 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last heartbeat of a bookie, in each of its storage directories. A file has two slots that are overwritten in turn,
- * so a crash leaves at least one readable, and a full disk does not prevent a write. Format: docs/formats/metadata.md.
+ * Stores the last heartbeat of a bookie in each of its storage directories. A file has two slots that are overwritten
+ * alternately, so a crash leaves at least one slot readable, and a full disk does not prevent a write. The format is
+ * described in docs/formats/metadata.md.
  *
- * <p>A directory that fails is skipped, because the bookie must keep running without it. The file then lags behind,
- * which can hide a restore but never causes a false alarm.
+ * <p>A directory that fails is skipped, because the bookie must keep running without it. Its file then becomes
+ * outdated, which can hide a restore of the metadata but never causes a false alarm.
  *
- * <p>Thread safety: belongs to one loop. Writes must not overlap.
+ * <p>Thread safety: confined to one loop. Writes must not overlap.
  */
 public final class HeartbeatFiles {
     private static final Logger LOG = LoggerFactory.getLogger(HeartbeatFiles.class);

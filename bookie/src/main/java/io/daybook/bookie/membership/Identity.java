@@ -13,20 +13,22 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who this bookie is, once its directories and the metadata store agree (R78).
+ * The identity of a bookie, after its directories have been checked against the metadata store (R78).
  *
- * @param bookie its name
- * @param incarnation grows whenever data may have been lost (R2)
- * @param loss whether directories were found that miss data; {@link #raise} before anything is answered (R79)
- * @param directories as configured, but those of entry logs in the order in which the bookie was made
+ * @param bookie the bookie's id
+ * @param incarnation a number that increases whenever the bookie may have lost data (R2)
+ * @param loss whether a directory has lost data. If so, {@link #raise} must complete before the bookie serves any
+ *     request (R79).
+ * @param directories the configured directories, with the storage directories in the order that they had when the
+ *     bookie was created
  */
 public record Identity(BookieId bookie, long incarnation, boolean loss, Layout directories) {
 
     /**
-     * Where a bookie's identity stands, and how it is changed there.
+     * The services through which an identity is read and written.
      *
-     * @param loop does the work, and completes what the methods of an identity return
-     * @param address where clients will reach the bookie; null if that is not known
+     * @param loop runs the methods of {@link Identity} and completes their promises
+     * @param address the address at which clients will reach the bookie, or null if it is unknown
      */
     public record Places(
             ClusterLayout cluster,
@@ -36,30 +38,32 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
             Loop loop,
             @Nullable HostPort address) {
 
-        /** Of a bookie without an address. */
+        /** Creates the context of a bookie whose address is unknown. */
         public Places(ClusterLayout cluster, MetaStore store, Disk disk, Entropy entropy, Loop loop) {
             this(cluster, store, disk, entropy, loop, null);
         }
     }
 
     /**
-     * Compares what stands in the metadata store with what stands in the directories: all present and equal, this bookie may start; nothing anywhere, a new
-     * bookie is made of them.
+     * Checks at startup that the directories and the metadata store describe the same bookie. If neither contains an
+     * identity, creates a new bookie.
      *
-     * <p>A bookie without a configured id is the one that its directories name. If they are empty, it is the one that was last at its address, and has lost them;
-     * if there was none, a new one with a new name.
+     * <p>Without a configured id, the id is read from the directories. If they are empty, the bookie that last used the
+     * same address is assumed to have lost its directories. If there was no such bookie, a new id is generated.
      *
-     * <p>A new bookie is written to the metadata store first, then to each directory, and only then marked as formatted there. A crash at any step leaves
-     * something that the next start completes, since such a bookie has never served anything.
+     * <p>A new bookie is written to the metadata store first, then to each directory, and is finally marked as
+     * formatted in the metadata store. The next start completes these steps after a crash, which is safe because the
+     * bookie has not served any request yet.
      *
-     * <p>What is in a directory decides, not its path: directories may have moved, each by itself.
+     * <p>Directories are recognized by their contents, not by their paths, so each of them may have been moved. A
+     * directory that is empty, or is an old copy, has lost data.
      *
-     * <p>A directory that is empty, or an old copy, means that data is lost; then the bookie may start only if {@code lossAccepted}.
+     * <p>If the directories and the metadata do not match, the promise fails with {@link BookieException.Refused} and
+     * nothing is changed. The message says what differs and what to do. Failures of the metadata store and of the disk
+     * are passed on.
      *
-     * <p>Fails with {@link BookieException.Refused}, having changed nothing, when they do not agree; the message says what differs and what to do. Other
-     * failures are those of the store and the disk.
-     *
-     * @param configured what the operator calls the bookie, null if nothing
+     * @param configured the configured bookie id, or null if there is none
+     * @param lossAccepted whether the bookie may start although a directory has lost data
      */
     public static Promise<Identity> establish(
             @Nullable BookieId configured, Layout directories, boolean lossAccepted, Places places) {
@@ -68,34 +72,46 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
                 : new IdentityCheck(configured, true, directories, lossAccepted, places).run();
     }
 
-    /** Which bookie a start without a configured id would take {@code directories} for; null if a new one would be made of them. Changes nothing. */
+    /**
+     * Finds the id that {@link #establish} would use for {@code directories} if no id were configured. Completes with
+     * null if it would create a new bookie. Changes nothing.
+     */
     public static Promise<@Nullable BookieId> find(Layout directories, Places places) {
         return new IdentityLookup(directories, false, places).find();
     }
 
     /**
-     * Makes the incarnation greater in each directory, but not yet in the metadata store: until {@link #raise} has ended, every start finds the directories
-     * ahead, and from that a loss. Directories without their files get them, with an id of their own, so that the disk that was there before cannot come back
-     * unnoticed.
+     * Increments the incarnation in each directory, but not yet in the metadata store. Until {@link #raise} has
+     * completed, every start finds that the directories are ahead of the metadata, and treats that as a loss of data.
+     *
+     * <p>A directory without identity files gets them, with a new directory id. If the disk that it replaces is mounted
+     * again later, the old id reveals that.
      */
     public Promise<Void> beginRaise(Places places) {
         return new IdentityRaise(this, places).begin();
     }
 
-    /** Writes this identity back to metadata that was restored from a backup, unless it is current there. */
+    /** Writes this identity back to metadata that was restored from a backup, unless the metadata is up to date. */
     public Promise<Void> restore(Places places) {
         return new IdentityRestore(bookie, directories, places).restore(incarnation);
     }
 
-    /** Makes the incarnation greater, durably: in each directory first, then in the metadata store. */
+    /** Durably increments the incarnation, first in each directory and then in the metadata store. */
     public Promise<Identity> raise(Places places) {
         return new IdentityRaise(this, places).raise(false);
     }
 
     /**
-     * Makes the generation greater in the same way, and notes where the directories lie now: copies that were made before are known as old from then on. Only a
-     * bookie that is registered may do so, since of two copies that is the one in use. Fails with {@link BookieException.Refused}, having changed nothing, when
-     * a directory is not the one that the cluster knows: its disk may have been unmounted, and what is empty now must not pass for it.
+     * Durably increments the generation, first in each directory and then in the metadata store, and records the
+     * current paths of the directories. Any copy of a directory that was made earlier is recognized as old from then
+     * on.
+     *
+     * <p>Call this only while the bookie is registered. If the directories were copied, the registration decides which
+     * copy is in use.
+     *
+     * <p>If a directory is not the one that the metadata records, the promise fails with
+     * {@link BookieException.Refused} and nothing is changed. The directory's disk may have been unmounted, and the
+     * empty mount point must not take over its identity.
      */
     public Promise<Identity> renew(Places places) {
         return new IdentityRaise(this, places).raise(true);

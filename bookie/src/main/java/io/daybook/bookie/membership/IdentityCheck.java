@@ -31,7 +31,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One run of {@link Identity#establish}, in the order of its methods. Belongs to its loop. */
+/**
+ * Checks the directories of a bookie with a given id against the metadata store, or creates the bookie if it is new. It
+ * implements {@link Identity#establish}.
+ *
+ * <p>Thread safety: an instance is used once, and is confined to its loop.
+ */
 final class IdentityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityCheck.class);
     private static final long FIRST_INCARNATION = 1;
@@ -45,13 +50,20 @@ final class IdentityCheck {
     private final OperatorCommandStore orders;
     private final Loop loop;
     private final Identity.Places places;
-    private final Cookie cookie; // what the configuration says
+    // The cookie that results from the configuration.
+    private final Cookie cookie;
     private final List<DirectoryFiles> directories;
     private boolean lossAccepted;
-    private List<Found> found = List.of(); // in the directories
-    private Known stored = new Known(null, null); // in the metadata store
+    // The contents of the directories, as last read.
+    private List<Found> found = List.of();
+    // The bookie's nodes in the metadata store.
+    private Known stored = new Known(null, null);
 
-    /** @param configured whether the operator has given the bookie its name */
+    /**
+     * Creates a check for one start of a bookie.
+     *
+     * @param configured whether the id was configured, as opposed to found or generated
+     */
     IdentityCheck(BookieId bookie, boolean configured, Layout layout, boolean lossAccepted, Identity.Places places) {
         this.bookie = bookie;
         this.configured = configured;
@@ -67,7 +79,7 @@ final class IdentityCheck {
         this.directories = DirectoryFiles.of(layout, places);
     }
 
-    /** What the configuration says. */
+    /** Returns the cookie that results from the configuration. */
     static Cookie cookie(BookieId bookie, Layout layout, ClusterLayout cluster) {
         return new Cookie(
                 bookie,
@@ -87,7 +99,10 @@ final class IdentityCheck {
                 });
     }
 
-    /** An operator may have said that the bookie shall come back without what it has lost since it was last in use. */
+    /**
+     * Accepts a loss of data if an operator has run {@code daybook bookie rejoin} since the bookie last changed its
+     * identity.
+     */
     private Promise<Void> readOrders(Known known) {
         if (lossAccepted || known.identity() == null) {
             return loop.completed(null);
@@ -95,7 +110,7 @@ final class IdentityCheck {
         String revision = known.identity().value().revision();
         return orders.read(bookie, loop)
                 .recover(MalformedMetadataException.class, failure -> {
-                    LOG.warn("orders to bookie {} are disregarded: {}", bookie, failure.getMessage());
+                    LOG.warn("ignoring the unreadable operator commands for bookie {}: {}", bookie, failure.getMessage());
                     return OperatorCommands.NONE;
                 })
                 .thenAccept(ordered -> lossAccepted = ordered.rejoinRevision().equals(revision));
@@ -122,24 +137,26 @@ final class IdentityCheck {
         }
         if (known.cookie() == null) {
             throw refused(
-                    "the cookie of bookie %s was removed from the metadata store, so the cluster takes it for decommissioned; to use this machine again, move its directories away and start a new bookie"
+                    "the cookie of bookie %s was removed from the metadata store, which means that the bookie was decommissioned; to use this machine again, move its directories away and start a new bookie"
                             .formatted(bookie),
                     unnamed());
         }
         List<String> differences = cookie.differences(known.cookie().value());
         if (!differences.isEmpty()) {
             throw refused(
-                    "bookie %s is not the one the cluster knows under that id: %s; correct the configuration, or start it under another id"
+                    "bookie %s does not match the cookie that the cluster has for this id: %s; correct the configuration, or start it with another id"
                             .formatted(bookie, String.join(", and ", differences)));
         }
         if (known.identity() == null) {
             throw refused(
-                    "bookie %s is known to the cluster as a bookie of BookKeeper itself, whose files cannot be read; run 'daybook bookie replace %s' first, or start this one under another id"
+                    "bookie %s is an Apache BookKeeper bookie, whose files Daybook cannot read; run 'daybook bookie replace %s' first, or start this bookie with another id"
                             .formatted(bookie, bookie));
         }
         BookieIdentity identity = known.identity().value();
         if (!identity
-                .formatted()) { // an earlier start ended in the middle; new ids exclude whoever else might be at it
+                .formatted()) {
+                    // An earlier start was interrupted while it created the bookie. New directory ids invalidate the
+                    // work of any other process that is still creating a bookie with this id.
             found.forEach(this::checkUnused);
             return nodes.replace(known, cookie, fresh()).thenCompose(this::format);
         }
@@ -156,21 +173,23 @@ final class IdentityCheck {
             loss |= !further && lost(seen, identity);
         }
         Cookie last = known.cookie().value();
-        Layout now = places(last, identity);
+        Layout now = arrangeDirectories(last, identity);
         loss |= now.allData().size() < last.ledgerDirs().size()
                 || now.allJournals().size() < journals(last, identity).size();
         Identity established = new Identity(bookie, identity.incarnation(), loss, now);
         return more && !loss ? new IdentityRaise(established, places).adopt() : loop.completed(established);
     }
 
-    /** Whether another new bookie was faster in taking the name that was reserved here. */
+    /** Returns whether another new bookie has taken the id that is reserved in one of these directories. */
     private boolean lostName(@Nullable BookieIdentity reserved, Known known) {
         return reserved != null && reserved.bookie().equals(bookie) && !IdentityLookup.isOurs(reserved, known);
     }
 
-    // ---- a new bookie: metadata first, then directories, then the mark that all is done
+    // Creating a bookie: the metadata is written first, then the directories, then the formatted flag.
 
-    /** Writes the directories of a bookie that stands in the metadata store. */
+    /**
+     * Writes the directories of a new bookie that is already in the metadata store, and marks the bookie as formatted.
+     */
     private Promise<Identity> format(Known entered) {
         BookieIdentity identity = Objects.requireNonNull(entered.identity()).value();
         return Async.forEach(
@@ -189,17 +208,22 @@ final class IdentityCheck {
                 .thenApply(formatted -> new Identity(bookie, identity.incarnation(), false, layout));
     }
 
-    /** A directory that is another one under a second name has that one's id now. */
+    /**
+     * Detects two paths for the same directory: the second write has then overwritten the directory id of the first.
+     */
     private void checkWritten(Found seen, BookieIdentity identity) {
         String id = identity.directories().get(DirectoryFiles.name(seen.directory()));
         if (!identity(seen).directoryId().equals(id)) {
             throw refused(
-                    "directory %s of bookie %s is the same as another one under a second name; use one name for both, or another directory"
+                    "directory %s of bookie %s is the same as another configured directory with a different path; use the same path for both, or use another directory"
                             .formatted(seen.directory(), bookie));
         }
     }
 
-    /** With new ids, but for the directory in which the name was reserved: by that a start after a crash knows that the name is its own. */
+    /**
+     * Creates an identity with new directory ids. The directory that holds the reservation keeps its id, which proves
+     * after a crash that the bookie id in the metadata belongs to these directories.
+     */
     private BookieIdentity fresh() {
         TreeMap<String, String> ids = new TreeMap<>();
         for (Found seen : found) {
@@ -211,34 +235,41 @@ final class IdentityCheck {
         return new BookieIdentity(bookie, cluster.instanceId(), FIRST_INCARNATION, 0, ids, false);
     }
 
-    // ---- what a directory must hold
+    // Checks of single directories.
 
-    /** Of a bookie that nobody knows. */
+    /** Checks a directory of a bookie that is not in the metadata store. The directory must be unused. */
     private void checkUnowned(Found seen) {
         if (seen.cookie() != null || seen.identity() != null && seen.reserved() == null) {
-            String owner = seen.owner() == null ? "some bookie" : "bookie " + seen.owner();
+            String owner = seen.owner() == null ? "an unknown bookie" : "bookie " + seen.owner();
             throw refused(
-                    "directory %s belongs to %s, but this cluster knows no bookie %s: it is another cluster's, or bookie.id is wrong; name the right metadata URI, or empty the directory, or start the bookie that it belongs to"
+                    "directory %s belongs to %s, but this cluster has no bookie %s: the directory is from another cluster, or bookie.id is wrong; correct the metadata URI, or empty the directory, or start the bookie that it belongs to"
                             .formatted(seen.directory(), owner, bookie),
                     configured ? unnamed() : List.of());
         }
         if (!seen.untouched()) {
             throw refused(
-                    "directory %s is not empty, it holds '%s', so no new bookie can be made of it; name another one or empty it"
+                    "cannot create a new bookie: directory %s is not empty, it contains '%s'; use another directory, or empty this one"
                             .formatted(seen.directory(), seen.data()));
         }
     }
 
-    /** Of a bookie whose first start did not end: perhaps our files, but nothing else. */
+    /**
+     * Checks a directory of a bookie whose creation was interrupted. It may contain only this bookie's cookie and
+     * identity.
+     */
     private void checkUnused(Found seen) {
         if (seen.data() != null) {
-            throw refused("directory %s holds '%s' though bookie %s was never used; name another directory or empty it"
+            throw refused("directory %s contains '%s' although bookie %s was never used; use another directory, or empty this one"
                     .formatted(seen.directory(), seen.data(), bookie));
         }
         checkCookie(seen);
     }
 
-    /** Of a bookie that has been at work, wherever it lies now: whether data is missing, which must have been allowed. */
+    /**
+     * Checks a directory of an existing bookie, and returns whether the directory has lost data.
+     *
+     * @throws Refused if the directory has lost data and the loss was not accepted
+     */
     private boolean lost(Found seen, BookieIdentity identity) {
         checkCookie(seen);
         if (seen.cookie() == null || seen.identity() == null || seen.reserved() != null) {
@@ -246,14 +277,15 @@ final class IdentityCheck {
                 return true;
             }
             throw refused(
-                    "directory %s has no cookie though bookie %s keeps data there: its disk is not mounted, or was replaced; mount the disk that belongs there, or, if its data is lost, empty the directory and have the bookie rejoin without it"
+                    "directory %s has no cookie though bookie %s keeps data there: its disk is not mounted, or was replaced; mount the disk, or, if its data is lost, empty the directory and let the bookie rejoin without that data"
                             .formatted(seen.directory(), bookie),
                     List.of("rejoin", bookie.value()));
         }
         BookieIdentity own = identity(seen);
         boolean known = identity.directories().containsValue(own.directoryId());
         if (known && own.incarnation() > identity.incarnation()) {
-            return true; // the start that found a loss ended before it could say so
+            // An earlier start detected a loss, and stopped before it had recorded the loss in the metadata store.
+            return true;
         }
         if (isLatest(own, identity)) {
             return false;
@@ -262,7 +294,7 @@ final class IdentityCheck {
             return true;
         }
         throw refused(
-                "directory %s is not the one that bookie %s was using last, but perhaps an old copy: it has incarnation %d, generation %d and id %s, the cluster knows incarnation %d, generation %d and ids %s; mount the right disk, or, if what is missing is lost, have the bookie rejoin without it"
+                "directory %s is not the one that bookie %s was using last, and may be an old copy: it has incarnation %d, generation %d and id %s, but the metadata has incarnation %d, generation %d and ids %s; mount the right disk, or, if the newer data is lost, let the bookie rejoin without that data"
                         .formatted(
                                 seen.directory(),
                                 bookie,
@@ -275,7 +307,10 @@ final class IdentityCheck {
                 List.of("rejoin", bookie.value()));
     }
 
-    /** Whether a directory was added to those that the bookie had; after a crash it may have its files before the metadata store knows of it. */
+    /**
+     * Returns whether a directory was added to the bookie's configuration. After a crash, an added directory may
+     * already have its identity files although the metadata store does not list it yet.
+     */
     private boolean isNew(Found seen, BookieIdentity identity) {
         if (seen.untouched() || seen.data() != null || seen.identity() == null) {
             return seen.untouched();
@@ -286,7 +321,10 @@ final class IdentityCheck {
                 && own.generation() > identity.generation();
     }
 
-    /** Whether a directory with {@code own} is the one last in use; it is ahead if the last change did not reach the metadata, or these are a backup. */
+    /**
+     * Returns whether a directory with the identity {@code own} is the one that the bookie used last. Its generation
+     * may be ahead of the metadata if the last update was interrupted, or if the metadata was restored from a backup.
+     */
     static boolean isLatest(BookieIdentity own, BookieIdentity identity) {
         return identity.directories().containsValue(own.directoryId())
                 && own.incarnation() == identity.incarnation()
@@ -315,10 +353,14 @@ final class IdentityCheck {
     }
 
     /**
-     * The configured directories in the places that they had: the journal's must be the journal's, and where an entry log lies depends on the order of the
-     * others. An empty one stands for one that is missing, or is a further one. Where a loss is accepted there may also be fewer than there were.
+     * Matches the configured directories to the roles that they had before, and returns them in that order. A journal
+     * directory must remain a journal directory, and the location of an entry log depends on the order of the storage
+     * directories.
+     *
+     * <p>An empty directory takes the position of a missing one, or is appended if none is missing. If a loss is
+     * accepted, there may be fewer directories than before.
      */
-    private Layout places(Cookie known, BookieIdentity identity) {
+    private Layout arrangeDirectories(Cookie known, BookieIdentity identity) {
         Map<String, Path> byId = new LinkedHashMap<>();
         Deque<Path> empty = new ArrayDeque<>();
         for (Found seen : found) {
@@ -326,7 +368,7 @@ final class IdentityCheck {
             if (!identity.directories().containsValue(id)) {
                 empty.add(seen.directory());
             } else if (byId.put(id, seen.directory()) != null) {
-                throw misplaced(seen.directory(), "is named twice, under two names", known);
+                throw misplaced(seen.directory(), "is configured twice, with two different paths", known);
             }
         }
         List<Path> journals = inOrder(journals(known, identity), layout.allJournals(), true, byId, empty, known);
@@ -339,12 +381,15 @@ final class IdentityCheck {
                 known);
         if (journals.size() != layout.allJournals().size()
                 || data.size() != layout.allData().size()) {
-            throw misplaced(layout.all().get(layout.all().size() - 1), "is one too many", known);
+            throw misplaced(layout.all().get(layout.all().size() - 1), "cannot be matched to a journal or storage directory", known);
         }
         return Layout.of(journals, data);
     }
 
-    /** Ids of the directories of journals. The cookie has their paths separated by commas, which one path may have, too. */
+    /**
+     * Returns the ids of the journal directories. The cookie separates their paths with commas, but a single path may
+     * also contain commas.
+     */
     private static List<@Nullable String> journals(Cookie known, BookieIdentity identity) {
         String single = identity.directories().get(String.join(",", known.journalDirs()));
         return single != null
@@ -352,7 +397,10 @@ final class IdentityCheck {
                 : known.journalDirs().stream().map(identity.directories()::get).toList();
     }
 
-    /** The directories of one kind: those with {@code ids} first, then further ones. */
+    /**
+     * Orders the journal directories or the storage directories: first those with the given {@code ids}, then the added
+     * ones.
+     */
     private List<Path> inOrder(
             List<@Nullable String> ids,
             List<Path> configured,
@@ -370,8 +418,8 @@ final class IdentityCheck {
                     continue;
                 } else if (directory == null) {
                     throw refused(
-                            misplacement(layout.data(), "is not all there was", known)
-                                    + "; or, if one is lost, have the bookie rejoin without it",
+                            misplacement(layout.data(), "and the other configured directories are fewer than the bookie had", known)
+                                    + "; or, if a directory is lost, let the bookie rejoin without it",
                             List.of("rejoin", bookie.value()));
                 }
                 empty.remove(directory);
@@ -379,8 +427,8 @@ final class IdentityCheck {
             }
             if (!configured.contains(directory)) {
                 throw ofJournals
-                        ? misplaced(configured.get(0), "does not hold its journal", known)
-                        : misplaced(directory, "does not hold its journal, but entries", known);
+                        ? misplaced(configured.get(0), "does not contain its journal", known)
+                        : misplaced(directory, "is a storage directory, but is configured as a journal directory", known);
             }
             found.add(directory);
         }
@@ -393,7 +441,7 @@ final class IdentityCheck {
     }
 
     private String misplacement(Path directory, String how, Cookie known) {
-        return "directory %s of bookie %s %s; it had its journal in %s and entries in %s, which may have moved, but must be named as what they are, each once"
+        return "directory %s of bookie %s %s; the bookie had its journal in %s and its entries in %s; these directories may be moved, but each must be configured once, in the same role"
                 .formatted(directory, bookie, how, known.journalDirs(), known.ledgerDirs());
     }
 
@@ -406,18 +454,23 @@ final class IdentityCheck {
             return content.get();
         } catch (MalformedMetadataException unreadable) {
             throw refused(
-                    "directory %s cannot be told from another bookie's: %s; mount the right disk, or start under another id with empty directories"
+                    "cannot determine which bookie owns directory %s: %s; mount the right disk, or start with another id and empty directories"
                             .formatted(seen.directory(), unreadable.getMessage()));
         }
     }
 
-    // ---- what people are told
+    // Error reporting.
 
     private Refused refused(String message) {
         return refused(message, List.of());
     }
 
-    /** With what was compared, and the command that does what {@code message} says last. */
+    /**
+     * Creates a refusal that lists the identities that were compared.
+     *
+     * @param command the arguments of the {@code daybook bookie} command that performs the last suggestion in
+     *     {@code message}
+     */
     private Refused refused(String message, List<String> command) {
         List<IdentityClaim> claims = new ArrayList<>();
         claims.add(IdentityClaim.ofConfiguration(configured ? bookie : null));
@@ -431,7 +484,7 @@ final class IdentityCheck {
         return new Refused(message, null, command, claims);
     }
 
-    /** Starts whatever bookie the directories belong to, a new one if they are empty. */
+    /** Returns the command that starts the bookie that owns the directories, or a new bookie if they are empty. */
     private List<String> unnamed() {
         return configured ? List.of("start", "--set", "bookie.id=") : List.of("start");
     }

@@ -22,15 +22,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which bookie some directories are, where the configuration does not say, and gives new bookies their names: {@code b1}, {@code b2} and so on, each once in the
- * life of a cluster.
+ * Determines the id of a bookie that has no configured id. An existing bookie is recognized by its directories or its
+ * address. A new bookie gets the first of {@code b1}, {@code b2} and so on that the cluster has never used.
  *
- * <p>A new name is first written to the directory of the journal, as an identity that is not formatted, and only then to the metadata store. So a start after a crash
- * goes on with the same name, and leaves no other behind. Belongs to its loop.
+ * <p>A new id is first reserved in the journal directory, as an identity that is not formatted, and only then written
+ * to the metadata store. A start after a crash therefore continues with the same id, and leaves no unused id in the
+ * metadata.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class IdentityLookup {
     private static final String PREFIX = "b";
-    private static final int ATTEMPTS_MAX = 1000; // each failure is another new bookie's name
+    // An attempt fails only if another new bookie has taken the chosen id, so this limits the number of concurrent
+    // creations.
+    private static final int ATTEMPTS_MAX = 1000;
 
     private final Layout layout;
     private final boolean lossAccepted;
@@ -39,12 +44,12 @@ final class IdentityLookup {
     private final Loop loop;
     private final List<DirectoryFiles> directories;
 
-    /** A name was free a moment ago, and is another bookie's now. */
+    /** Signals that another new bookie has taken an id that was free when this bookie chose it. */
     static final class NameTaken extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         NameTaken(BookieId name) {
-            super("another new bookie has taken the name " + name);
+            super("another new bookie has taken the id " + name);
         }
     }
 
@@ -57,12 +62,12 @@ final class IdentityLookup {
         this.directories = DirectoryFiles.of(layout, places);
     }
 
-    /** As {@link Identity#establish}. */
+    /** Implements {@link Identity#establish} for a bookie without a configured id. */
     Promise<Identity> establish() {
         return Async.on(loop, () -> attempt(ATTEMPTS_MAX));
     }
 
-    /** As {@link Identity#find}. */
+    /** Implements {@link Identity#find}. */
     Promise<@Nullable BookieId> find() {
         return Async.on(loop, () -> DirectoryFiles.look(directories, loop).thenCompose(this::find));
     }
@@ -81,9 +86,11 @@ final class IdentityLookup {
                                                 .formatted(ATTEMPTS_MAX))));
     }
 
-    // ---- who they are
 
-    /** What stands in the directories decides; if nothing does, the bookie that was here last has lost them (R79). */
+    /**
+     * Returns the id that the directories contain. If they contain none, returns the bookie that last used this
+     * address, which must have lost its directories (R79).
+     */
     private Promise<@Nullable BookieId> find(List<Found> found) {
         for (Found seen : found) {
             BookieId owner = seen.owner();
@@ -102,7 +109,10 @@ final class IdentityLookup {
         return lastHere();
     }
 
-    /** Whether a reserved name is still free, or in the metadata store for the directory that it was reserved in. */
+    /**
+     * Returns whether a reserved id is still free, or is in the metadata store with the directory that holds the
+     * reservation.
+     */
     static boolean isOurs(BookieIdentity reserved, Known known) {
         return known.identity() == null
                 ? known.cookie() == null
@@ -118,9 +128,11 @@ final class IdentityLookup {
                         .thenApply(bookies -> bookies.isEmpty() ? null : bookies.get(0));
     }
 
-    // ---- a new name
 
-    /** Takes the first name that no bookie has or had. Nothing is written where a directory is in use: that is refused later. */
+    /**
+     * Reserves the first id that no bookie has or had. If a directory is not empty, nothing is written, and the
+     * {@link IdentityCheck} refuses the start.
+     */
     private Promise<BookieId> reserve(List<Found> found) {
         return names().thenCompose(taken -> {
             int number = 1;
@@ -139,7 +151,7 @@ final class IdentityLookup {
         });
     }
 
-    /** Of all bookies, also decommissioned ones. */
+    /** Returns the ids of all bookies, including decommissioned ones. */
     private Promise<Set<String>> names() {
         return new BookieRegistry(places.store(), cluster)
                 .all(loop)

@@ -20,7 +20,12 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The two nodes that a bookie has in the metadata store, its cookie and its identity; they change together. Belongs to its loop. */
+/**
+ * Reads and writes the two nodes that describe a bookie in the metadata store: its cookie and its identity. Both are
+ * always written in one transaction.
+ *
+ * <p>Thread safety: confined to its loop.
+ */
 final class IdentityNodes {
     private static final Set<Kind> OTHERS = Set.of(Kind.NODE_EXISTS, Kind.BAD_VERSION, Kind.NO_NODE);
 
@@ -32,7 +37,7 @@ final class IdentityNodes {
     private final String path;
     private final Loop loop;
 
-    /** What is there; null where nothing is. */
+    /** The two nodes with their versions. A component is null if its node does not exist. */
     record Known(
             @Nullable Versioned<Cookie> cookie, @Nullable Versioned<BookieIdentity> identity) {}
 
@@ -56,7 +61,7 @@ final class IdentityNodes {
                                         : new Versioned<>(BookieIdentity.decode(node.data()), node.version()))));
     }
 
-    /** Makes both. Completes with what is there now; null if another bookie has one of them. */
+    /** Creates both nodes. Completes with the new nodes, or with null if one of them already exists. */
     Promise<@Nullable Known> create(Cookie cookie, BookieIdentity identity) {
         byte[] data = identity.encode();
         List<Op> nodes = List.of(
@@ -69,7 +74,10 @@ final class IdentityNodes {
                         written ? new Known(new Versioned<>(cookie, 0), new Versioned<>(identity, 0)) : null);
     }
 
-    /** Replaces what is known, the cookie only if it changes; fails with {@link Refused} if something else is there. Completes with what is there now. */
+    /**
+     * Replaces the identity, and the cookie if it differs, with a compare-and-set against {@code known}. Completes with
+     * the new nodes, or fails with {@link Refused} if another process has changed them.
+     */
     Promise<Known> replace(Known known, Cookie cookie, BookieIdentity identity) {
         Versioned<Cookie> oldCookie = Objects.requireNonNull(known.cookie());
         Versioned<BookieIdentity> oldIdentity = Objects.requireNonNull(known.identity());
@@ -90,14 +98,14 @@ final class IdentityNodes {
         });
     }
 
-    /** For whom the nodes are not what they were a moment ago. */
+    /** Returns the failure for nodes that another process has created or changed since they were read. */
     Refused taken() {
         return new Refused(
-                "another process makes or changes a bookie %s at this moment; give each bookie an id of its own"
+                "another process is creating or changing bookie %s at the same time; give each bookie its own id"
                         .formatted(bookie));
     }
 
-    /** Completes with false if one of the nodes is not as the operations want it. */
+    /** Runs a transaction. Completes with false if it conflicts with the current state of a node. */
     private Promise<Boolean> write(List<Op> nodes, byte[] identity) {
         return writes.multi(nodes, path, node -> node != null && Arrays.equals(node.data(), identity), loop)
                 .thenApply(written -> true)

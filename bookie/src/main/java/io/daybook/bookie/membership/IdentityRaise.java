@@ -19,7 +19,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One run of {@link Identity#raise} or {@link Identity#renew}: writes a greater number to the directories, then to the metadata store. Belongs to its loop. */
+/**
+ * Increments the incarnation or the generation of a bookie, first in its directories and then in the metadata store.
+ *
+ * <p>Thread safety: an instance is used once, and is confined to its loop.
+ */
 final class IdentityRaise {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityRaise.class);
 
@@ -30,9 +34,11 @@ final class IdentityRaise {
     private final Entropy entropy;
     private final Loop loop;
     private final List<DirectoryFiles> directories;
-    private final TreeMap<String, BookieIdentity> found = new TreeMap<>(); // by directory; none where none can be read
+    // The identity in each directory, by path. Directories without a readable identity are absent.
+    private final TreeMap<String, BookieIdentity> found = new TreeMap<>();
     private final TreeMap<String, String> ids = new TreeMap<>();
-    private long generation; // the greatest in any directory
+    // The highest generation in any directory.
+    private long generation;
 
     IdentityRaise(Identity identity, Identity.Places places) {
         this.bookie = identity.bookie();
@@ -44,7 +50,10 @@ final class IdentityRaise {
         this.directories = DirectoryFiles.of(layout, places);
     }
 
-    /** Only the directories get the next incarnation: from then on every start finds that there was a loss, until {@link #raise} has ended. */
+    /**
+     * Writes the next incarnation to the directories only. Every later start then detects a loss, until {@link #raise}
+     * has completed.
+     */
     Promise<Void> begin() {
         return readAll().thenCompose(known -> {
             BookieIdentity next = next(known, 1);
@@ -57,10 +66,10 @@ final class IdentityRaise {
         for (DirectoryFiles files : directories) {
             BookieIdentity own = found.get(files.name());
             if (own == null) {
-                LOG.error("directory {} of bookie {} is empty: what it held is lost", files.name(), bookie);
+                LOG.error("directory {} of bookie {} is empty: its data is lost", files.name(), bookie);
             } else if (!IdentityCheck.isLatest(own, last) && own.incarnation() <= last.incarnation()) {
                 LOG.error(
-                        "directory {} of bookie {} is an old copy, of incarnation {}: what was newer is lost",
+                        "directory {} of bookie {} is an old copy from incarnation {}: all newer data is lost",
                         files.name(),
                         bookie,
                         own.incarnation());
@@ -69,9 +78,10 @@ final class IdentityRaise {
     }
 
     /**
-     * The next incarnation.
+     * Writes the next incarnation to the directories and the metadata store.
      *
-     * @param renewal the next generation of the same one instead; changes nothing unless all directories are still those that the bookie was using
+     * @param renewal whether to increment only the generation. In that case nothing is changed unless all directories
+     *     are still those that the bookie used last.
      */
     Promise<Identity> raise(boolean renewal) {
         return readAll().thenCompose(known -> {
@@ -83,7 +93,10 @@ final class IdentityRaise {
         });
     }
 
-    /** Gives further directories their files, and tells the metadata store of them. Nothing was lost: the incarnation stays. */
+    /**
+     * Writes the identity files of added directories, and records them in the metadata store. No data was lost, so the
+     * incarnation stays the same.
+     */
     Promise<Identity> adopt() {
         return readAll().thenCompose(known -> commit(known, next(known, 0), false));
     }
@@ -110,19 +123,22 @@ final class IdentityRaise {
         });
     }
 
-    /** The files of a disk that was unmounted go on working while they are open, but what lies at its path then is not the bookie's. */
+    /**
+     * Checks that each path still leads to the bookie's directory. Open files keep working after their disk is
+     * unmounted, so the bookie would not notice otherwise.
+     */
     private void checkInUse(BookieIdentity last) {
         for (DirectoryFiles files : directories) {
             BookieIdentity own = found.get(files.name());
             if (own == null || !IdentityCheck.isLatest(own, last)) {
                 throw new Refused(
-                        "directory %s is not the one that bookie %s was using last: perhaps its disk is not mounted any more; mount the right disk, and start the bookie again"
+                        "directory %s is not the one that bookie %s was using last: its disk may have been unmounted; mount the right disk, and restart the bookie"
                                 .formatted(files.name(), bookie));
             }
         }
     }
 
-    /** Null if there is none, or none that can be read: the directory gets a new id. Else its id stays with its disk. */
+    /** Returns null if the identity is absent or unreadable. Such a directory gets a new id; all others keep theirs. */
     private static @Nullable BookieIdentity read(byte @Nullable [] identity) {
         try {
             return identity == null ? null : BookieIdentity.decode(identity);
@@ -133,7 +149,7 @@ final class IdentityRaise {
 
     private BookieIdentity next(Known known, int incarnations) {
         if (known.cookie() == null || known.identity() == null) {
-            throw new Refused("bookie %s was decommissioned at this moment".formatted(bookie));
+            throw new Refused("cannot update the identity of bookie %s: it has just been decommissioned".formatted(bookie));
         }
         BookieIdentity last = known.identity().value();
         return new BookieIdentity(

@@ -24,13 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a bookie's cookie and identity back to metadata that was restored from a backup, if the bookie joined, rejoined
- * or got a directory after that backup.
+ * Writes a bookie's cookie and identity back to metadata that was restored from a backup. This is needed if the bookie
+ * joined, rejoined or got another directory after the backup was taken.
  *
- * <p>It acts only if the heartbeat proves a restore. The identity is rebuilt from the newest directories, so an empty
- * directory or an old copy is still detected by the {@link IdentityCheck} that follows.
+ * <p>It acts only if the heartbeat proves a restore. The identity is rebuilt from the newest directories, so the
+ * {@link IdentityCheck} that follows still detects an empty directory or an old copy.
  *
- * <p>Thread safety: belongs to the loop of its places.
+ * <p>Thread safety: confined to its loop.
  */
 final class IdentityRestore {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityRestore.class);
@@ -63,14 +63,22 @@ final class IdentityRestore {
         });
     }
 
-    /** A heartbeat of another lineage belongs to a new bookie that was given this name after the restore. */
+    /**
+     * Returns whether the metadata has lost the saved heartbeat. A heartbeat of another lineage does not count: it
+     * belongs to a new bookie that was given this id after the restore.
+     */
     private static boolean wentBack(Saved saved, @Nullable Versioned<Heartbeat> stored) {
         return stored == null
                 || (stored.value().lineage() == saved.heartbeat().lineage()
                         && stored.value().sequence() < saved.heartbeat().sequence());
     }
 
-    /** The incarnation in the directories is not used, because it is ahead while a loss is being handled. */
+    /**
+     * Writes the identity back if the metadata lacks it or is outdated.
+     *
+     * @param incarnation the last incarnation that the metadata store had. The one in the directories cannot be used,
+     *     because it is ahead while a loss is being handled.
+     */
     Promise<Void> restore(long incarnation) {
         return DirectoryFiles.look(DirectoryFiles.of(layout, places), loop).thenCompose(found -> {
             List<Directory> own = ownDirectories(found);
@@ -134,7 +142,8 @@ final class IdentityRestore {
         long generation = newest;
         SortedMap<String, String> ids = new TreeMap<>();
         for (Directory directory : own) {
-            // An interrupted renewal leaves some directories one generation behind. Older ones are old copies.
+            // An interrupted update leaves some directories one generation behind. Directories that are further behind
+            // are old copies.
             if (directory.identity().generation() >= newest - 1) {
                 generation = directory.identity().generation();
                 ids.putAll(directory.identity().directories());

@@ -1,9 +1,11 @@
 /**
- * A bookie's place in the cluster: {@link io.daybook.bookie.membership.Identity} tells at start which bookie this is, and decides whether these directories are its
- * own, {@link io.daybook.bookie.membership.Registration} tells the cluster while it runs that it is up.
+ * A bookie's membership in the cluster. At startup, {@link io.daybook.bookie.membership.Identity} determines the
+ * bookie's id and checks that the directories belong to that bookie. While the bookie runs,
+ * {@link io.daybook.bookie.membership.Registration} keeps it in the bookie registry. A bookie registers only after its
+ * identity was established and its journal was replayed (R39).
  *
- * <p>Both belong to one loop. Nothing here knows ledgers, and nothing here opens a socket. A bookie registers only after its identity was established and
- * its journal replayed (R39). Formats: docs/formats/metadata.md.
+ * <p>All classes are confined to one loop. They do not access ledgers or open sockets. The formats are described in
+ * docs/formats/metadata.md.
  */
 @NullMarked
 package io.daybook.bookie.membership;

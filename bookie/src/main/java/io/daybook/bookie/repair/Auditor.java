@@ -17,13 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the ledgers that lack copies and marks them for repair. One elected bookie runs it.
+ * Finds under-replicated ledgers and marks them for repair. It runs on the one bookie that has won the auditor
+ * election.
  *
- * <p>A round runs once a minute, and whenever the bookie registry, the hints or the repair settings change. It audits
- * the bookies ({@link BookieAudit}) and then the hints ({@link HintAudit}). {@link CopyPatrol} works between the rounds.
+ * <p>A round runs once a minute, and whenever the bookie registry, the repair hints or the repair settings change. It
+ * audits the bookies ({@link BookieAudit}) and then the hints ({@link HintAudit}). {@link CopyPatrol} checks closed
+ * ledgers independently of the rounds.
  *
- * <p>An auditor can stop at any step. Its memory holds only caches and timers: every duty is stored in metadata or is
- * derived again by the next auditor. Belongs to its loop.
+ * <p>An auditor can stop at any step. Its memory holds only caches and timers: all pending work is stored in the
+ * metadata, or is derived again by the next auditor.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class Auditor {
     private static final Logger LOG = LoggerFactory.getLogger(Auditor.class);
@@ -91,7 +95,7 @@ final class Auditor {
                 .thenAccept(due -> untilNextRound = due.compareTo(INTERVAL) < 0 ? due : INTERVAL);
     }
 
-    /** Completes with the time until a bookie needs the next round. */
+    /** Audits the bookies and the hints. Completes with the time until the next round is needed. */
     private Promise<Duration> audit(Versioned<Duration> lostAfter) {
         warnIfNotAsConfigured(lostAfter.value());
         Membership before = registry.members();
@@ -100,7 +104,7 @@ final class Auditor {
             if (!members.current()) {
                 return loop.completed(INTERVAL);
             }
-            // A change of the bookies is more urgent than the remaining hints, and triggers another round.
+            // A change of the bookie registry is more urgent than the remaining hints, and triggers another round.
             return bookies.run(members, lostAfter, readAll && members.equals(before))
                     .thenCompose(due -> hints.run(() ->
                                     !rounds.isClosed() && registry.members().equals(members))
@@ -111,7 +115,7 @@ final class Auditor {
     private void warnIfNotAsConfigured(Duration lostAfter) {
         if (!delayChecked && lostAfter.toSeconds() != config.lostAfter().toSeconds()) {
             LOG.warn(
-                    "a bookie counts as lost after {}, as set in the cluster's metadata, not after {} as configured here",
+                    "a bookie counts as lost after {}, as set in the cluster's metadata; the local setting of {} is not used",
                     Durations.format(lostAfter),
                     Durations.format(config.lostAfter()));
         }

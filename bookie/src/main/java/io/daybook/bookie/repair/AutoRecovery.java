@@ -19,10 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bookie's part in making good what other bookies have lost: it repairs marked ledgers, and is a candidate for the auditor, who marks them. It needs nothing of the bookie but its name, and
- * the bookie nothing of it.
+ * Runs auto-recovery on one bookie: a {@link Replicator}, which repairs the ledgers that are marked as
+ * under-replicated, and an {@link Auditor}, which marks them, while this bookie is elected. It uses only the id of the
+ * bookie that hosts it, and the bookie does not depend on it.
  *
- * <p><b>Threads.</b> All but {@link #progress} and {@link #close} belongs to the loop it was started with, one that the transport connects on.
+ * <p>Thread safety: {@link #progress} and {@link #close} may be called from any thread. All other state is confined to
+ * the loop, which must be one on which the transport can open connections.
  */
 public final class AutoRecovery implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AutoRecovery.class);
@@ -40,7 +42,8 @@ public final class AutoRecovery implements AutoCloseable {
     /** Retries {@link #open} until it succeeds, and is then closed. */
     private final PeriodicTask startup;
 
-    private @Nullable RepairAccess access; // from here on loop only
+    // The following fields are written only on the loop.
+    private @Nullable RepairAccess access;
     private @Nullable AuditorElection election;
     private @Nullable Auditor auditor;
     private @Nullable DownBookiesGauge downBookies;
@@ -68,11 +71,13 @@ public final class AutoRecovery implements AutoCloseable {
     }
 
     /**
-     * Begins, unless {@code config} says no; a cluster that cannot be read yet is tried again. Store and transport stay the caller's, and must outlive it.
+     * Starts auto-recovery, unless {@code config} disables it. If the cluster's metadata cannot be read yet, the start
+     * is retried in the background. The caller keeps ownership of {@code store} and {@code transport}, and must not
+     * close them before this object.
      *
-     * @param bookie who repairs
-     * @param cluster where it is rooted in {@code store}
-     * @param metrics gets the meters of repairs
+     * @param bookie the id of the hosting bookie, used for locks and the election
+     * @param cluster the location of the cluster's metadata in {@code store}
+     * @param metrics receives the repair metrics
      */
     public static AutoRecovery start(
             RepairConfig config,
@@ -90,13 +95,16 @@ public final class AutoRecovery implements AutoCloseable {
         return recovery;
     }
 
-    /** What this bookie has repaired so far. */
+    /** Returns what this bookie has repaired since it started. */
     public RepairProgress progress() {
         Replicator working = replicator;
         return working == null ? RepairProgress.NONE : working.progress();
     }
 
-    /** Stops soon; copies that are under way are left. What others may wait for, locks and the office of the auditor, ends with the session at the latest. */
+    /**
+     * Stops auto-recovery without waiting for copies in flight. Repair locks and the auditor role are released when the
+     * metadata session ends, at the latest.
+     */
     @Override
     public void close() {
         loop.run(() -> {

@@ -28,29 +28,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Marks the ledgers of bookies that have lost data or stay down. It compares the bookie registry with each bookie's
- * {@link AuditState} in metadata:
+ * Marks the ledgers of bookies that have lost data or have been down for too long. It compares the bookie registry with
+ * the {@link AuditState} that the metadata stores for each bookie:
  *
  * <pre>
  * registry                stored state       action
  * up, new incarnation     any                mark its ledgers as incomplete, then store the incarnation
  * up, same incarnation    lost               withdraw its marks, then store that it is up
- * down                    below lost-after   add the time that has passed
+ * down                    below lost-after   add the elapsed time to its stored downtime
  * down                    overdue or lost    store that it is lost, then mark its ledgers as gone
  * down, in maintenance    lost               withdraw its marks, then store that it is not lost
  * </pre>
  *
- * <p>In each case the stored state still asks for the action until the action is complete, so that the next auditor
- * repeats an interrupted one. Belongs to its loop.
+ * <p>The steps are ordered so that the stored state calls for the same action until that action is complete. The next
+ * auditor therefore repeats an action that was interrupted.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class BookieAudit {
     private static final Logger LOG = LoggerFactory.getLogger(BookieAudit.class);
     private static final int PARALLELISM = 64;
 
-    /** A change of auditor loses at most this much of a bookie's downtime. */
+    /** How often the downtime of a bookie is stored. A change of auditor loses at most this much of it. */
     private static final Duration DOWNTIME_SAVE_INTERVAL = Duration.ofSeconds(10);
 
-    /** A repair or a client that still saw the bookie as registered may have placed copies on it. */
+    /**
+     * How often the ledgers of a lost bookie are marked again. A repair or a client with an outdated view of the
+     * registry may have placed more copies on the bookie.
+     */
     private static final Duration MARK_AGAIN_INTERVAL = Duration.ofMinutes(10);
 
     private final SameClusterStore metadata;
@@ -64,7 +69,7 @@ final class BookieAudit {
     /** A cache of {@link #store}. */
     private final Map<BookieId, AuditState> states = new TreeMap<>();
 
-    /** Bookies that were registered, and may have received copies that the index does not know yet. */
+    /** Bookies that have been registered, and may have received copies that are not in the {@link LedgerIndex} yet. */
     private final Set<BookieId> seen = new TreeSet<>();
 
     /** For each bookie that is down, the time up to which its downtime has been counted. */
@@ -88,14 +93,14 @@ final class BookieAudit {
     void onMembership(Membership members) {
         seen.addAll(members.writable().keySet());
         seen.addAll(members.readOnly().keySet());
-        // Downtime is counted anew after a bookie has been up, however briefly.
+        // The downtime starts from zero again after a bookie has been up, however briefly.
         countedNanos.keySet().removeIf(bookie -> members.find(bookie) != null);
     }
 
     /**
-     * Audits every bookie, and completes with the time until one of them needs the next round.
+     * Audits every bookie, and completes with the time until the next round is needed.
      *
-     * @param indexIsFresh whether all ledgers were read after the registry had become {@code members}
+     * @param indexIsFresh whether the metadata of all ledgers was read after the registry changed to {@code members}
      */
     Promise<Duration> run(Membership members, Versioned<Duration> lostAfter, boolean indexIsFresh) {
         onMembership(members);
@@ -145,7 +150,8 @@ final class BookieAudit {
         Promise<Void> auditDown(BookieId bookie, AuditState state) {
             long now = loop.clock().nanos();
             Long counted = countedNanos.put(bookie, now);
-            // An operator who writes the delay asks for the bookies that are down to be treated as lost now.
+            // When an operator sets lost-after, the version of its node changes. All bookies that are down at that time
+            // count as lost immediately.
             int firstVersion = state.delayVersion() >= 0
                     ? state.delayVersion()
                     : lastDelayVersion >= 0 ? lastDelayVersion : lostAfter.version();
@@ -190,7 +196,10 @@ final class BookieAudit {
         }
     }
 
-    /** Renews existing marks too, because a repair in flight may have copied entries that the bookie has lost. */
+    /**
+     * Marks all ledgers of a bookie that has lost data. Existing marks are renewed, because a repair in flight may have
+     * copied entries that the bookie has lost since.
+     */
     private Promise<Void> markIncomplete(BookieId bookie) {
         int[] count = {0};
         return ledgers.forEachOn(bookie, elected, (ledger, metadata) -> {
@@ -228,7 +237,7 @@ final class BookieAudit {
                     }
                     if (first && irreparable[0] > 0) {
                         LOG.error(
-                                "{} ledgers with a write quorum of 1 have entries only on bookie {}; bring it back, or its disks",
+                                "{} ledgers with a write quorum of 1 have entries only on bookie {} and cannot be repaired; bring the bookie or its disks back",
                                 irreparable[0],
                                 bookie);
                     }
@@ -238,12 +247,15 @@ final class BookieAudit {
                 });
     }
 
-    /** Such a ledger has no copy to repair from. That is reported once instead of being retried forever (R77). */
+    /**
+     * Returns whether the ledger has entries with only one copy. It cannot be repaired, which is logged once instead of
+     * being retried forever (R77).
+     */
     private static boolean hasSingleCopies(LedgerMetadata metadata) {
         return metadata.replication().writeQuorum() == 1 && !(metadata.closed() && metadata.lastEntry() < 0);
     }
 
-    /** Stops auditing a bookie that no ledger needs, until it registers again or a ledger names it. */
+    /** Stops auditing a bookie that no ledger uses, until it registers again or appears in a ledger's metadata. */
     private void forget(BookieId bookie) {
         seen.remove(bookie);
         states.remove(bookie);
@@ -260,13 +272,16 @@ final class BookieAudit {
     private Promise<Duration> maintenanceLeft(BookieId bookie) {
         return orders.read(bookie, loop)
                 .recover(MalformedMetadataException.class, failure -> {
-                    LOG.warn("the orders for bookie {} are ignored: {}", bookie, failure.getMessage());
+                    LOG.warn("ignoring the unreadable operator commands for bookie {}: {}", bookie, failure.getMessage());
                     return OperatorCommands.NONE;
                 })
                 .thenCompose(ordered -> timeUntil(ordered.maintenanceUntilMillis()));
     }
 
-    /** A local clock that is behind must not suspend repairs for longer than the operator asked. */
+    /**
+     * Returns the time until a wall-clock deadline. It checks the cluster's clock, so that a slow local clock cannot
+     * suspend repairs for longer than the operator requested.
+     */
     private Promise<Duration> timeUntil(long millis) {
         return millis <= loop.clock().millis()
                 ? loop.completed(Duration.ZERO)
@@ -281,7 +296,7 @@ final class BookieAudit {
         }
         return store.read(bookie, loop)
                 .recover(MalformedMetadataException.class, failure -> {
-                    LOG.warn("the audit of bookie {} starts from scratch: {}", bookie, failure.getMessage());
+                    LOG.warn("the audit state of bookie {} is unreadable and is reset: {}", bookie, failure.getMessage());
                     return AuditState.up(AuditState.FIRST_INCARNATION);
                 })
                 .thenApply(state -> {
@@ -290,14 +305,17 @@ final class BookieAudit {
                 });
     }
 
-    /** Does nothing once the election is lost, because the preceding action may then have been cut short. */
+    /**
+     * Stores a bookie's audit state. Does nothing once the election is lost, because the preceding action may then be
+     * incomplete.
+     */
     private Promise<Void> save(BookieId bookie, AuditState current, AuditState next) {
         if (next.equals(current) || !elected.getAsBoolean()) {
             return loop.completed(null);
         }
         return store.update(bookie, stored -> next, loop)
                 .recover(MalformedMetadataException.class, failure -> {
-                    LOG.debug("the audit of bookie {} is not stored: {}", bookie, failure.getMessage());
+                    LOG.debug("cannot store the audit state of bookie {}: {}", bookie, failure.getMessage());
                     return next;
                 })
                 .thenAccept(saved -> states.put(bookie, next));

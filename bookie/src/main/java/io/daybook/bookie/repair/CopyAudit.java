@@ -24,12 +24,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the copies that bookies have of a ledger with its metadata.
+ * Checks that the bookies store the copies of a ledger that its metadata assigns to them. It serves the auditor and the
+ * operator commands.
  *
- * <p>Thread safety: all methods may be called from any thread. Promises complete on the loop of the access.
+ * <p>Thread safety: all methods may be called from any thread. Promises complete on the loop of the
+ * {@link RepairAccess}.
  */
 public final class CopyAudit {
-    /** How often a ledger with problems is checked if its metadata changes meanwhile. */
+    /** The maximum number of checks of a ledger that has problems and whose metadata changes during each check. */
     private static final int ATTEMPTS_MAX = 3;
 
     private final ClientLoop client;
@@ -47,10 +49,10 @@ public final class CopyAudit {
      * not have been acknowledged.
      *
      * @param entries the number of entries in sealed fragments
-     * @param missing the number of copies that each bookie lacks, if any
-     * @param damaged the number of copies that each bookie lists but does not return intact, if any
-     * @param silent the bookies whose copies are unknown, with the reasons
-     * @param suspect those of the silent bookies that say that they may have lost entries
+     * @param missing the number of missing copies, for each bookie that lacks some
+     * @param damaged the number of copies that are listed but not returned intact, for each bookie that has some
+     * @param silent the bookies whose copies could not be checked, each with the reason
+     * @param suspect those of the unchecked bookies that report that they may have lost entries
      */
     public record Copies(
             LedgerId ledger,
@@ -81,15 +83,15 @@ public final class CopyAudit {
     }
 
     /**
-     * A range of entries without a verified copy.
+     * A range of entries for which no intact copy was found on the bookies that were searched.
      *
      * @param last the last entry, or -1 for the unknown end of an open ledger
-     * @param why what the bookies responded
+     * @param why the responses of the bookies, for an operator
      */
     public record OnlyCopies(LedgerId ledger, long first, long last, String why) {}
 
     /**
-     * The ledgers of one bookie.
+     * The ledgers whose metadata lists one bookie.
      *
      * @param certain false if the metadata of some ledgers is unreadable, so that they may be on the bookie too
      */
@@ -100,7 +102,11 @@ public final class CopyAudit {
         return of(ledger, false);
     }
 
-    /** @param partsOnly whether to skip bookies that would list a large ledger in a single response */
+    /**
+     * Compares the bookies' lists of entries with the metadata. Completes with null for a deleted ledger.
+     *
+     * @param partsOnly whether to skip bookies that would list a large ledger in a single response
+     */
     Promise<@Nullable Copies> of(LedgerId ledger, boolean partsOnly) {
         return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).list(partsOnly), Copies::whole);
     }
@@ -139,7 +145,7 @@ public final class CopyAudit {
                 .thenApply(done -> true);
     }
 
-    /** Finds the ledgers whose metadata names {@code bookie}. */
+    /** Finds the ledgers whose metadata lists {@code bookie}. */
     public Promise<Named> naming(BookieId bookie) {
         return Async.on(loop, () -> {
             LedgersByBookie all = new LedgersByBookie(client.metadata(), loop);
@@ -154,7 +160,10 @@ public final class CopyAudit {
         });
     }
 
-    /** Returns those of {@code bookies} that a ledger names, or may name because its metadata is unreadable. */
+    /**
+     * Returns those of {@code bookies} that appear in the metadata of any ledger. Returns all of them if some metadata
+     * is unreadable.
+     */
     public Promise<Set<BookieId>> inUse(Set<BookieId> bookies) {
         return Async.on(loop, () -> {
             LedgersByBookie all = new LedgersByBookie(client.metadata(), loop);
@@ -183,7 +192,10 @@ public final class CopyAudit {
         return Async.on(loop, () -> check(ledger, check, isClean, ATTEMPTS_MAX));
     }
 
-    /** A ledger that is deleted or moved during the check lacks copies on its old bookies, which is not a problem. */
+    /**
+     * Runs a check, and repeats it if it found problems and the metadata has changed meanwhile. A ledger that was
+     * deleted or moved during the check is expected to lack copies on its old bookies.
+     */
     private <T> Promise<@Nullable T> check(
             LedgerId ledger, Function<LedgerMetadata, Promise<T>> check, Predicate<T> isClean, int attempts) {
         return client.metadata().read(ledger, loop).thenCompose(before -> {

@@ -17,7 +17,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
-/** Counts the missing and the damaged copies of one ledger, by bookie. Used once; belongs to its loop. */
+/**
+ * Counts the missing and the damaged copies of one ledger on each of its bookies.
+ *
+ * <p>Thread safety: an instance is used once, and is confined to its loop.
+ */
 final class CopyCensus {
     private final ClientLoop client;
     private final Loop loop;
@@ -40,12 +44,12 @@ final class CopyCensus {
         this.reader = new CopyReader(client, ledger, metadata);
     }
 
-    /** Relies on the bookies' lists of entries. */
+    /** Counts the missing copies from the bookies' lists of entries, without reading any entry. */
     Promise<Copies> list(boolean partsOnly) {
         return askForLists(partsOnly).thenApply(done -> result());
     }
 
-    /** Also reads every listed copy. */
+    /** Counts the missing copies, and reads every listed copy to count the damaged ones. */
     Promise<Copies> verify() {
         return askForLists(false)
                 .thenCompose(done ->
@@ -89,7 +93,11 @@ final class CopyCensus {
         });
     }
 
-    /** @param listed whether the bookie has said that it stores the wanted entries */
+    /**
+     * Reads a bookie's copies of the {@code wanted} entries in {@code span}.
+     *
+     * @param listed whether the bookie has listed these entries; an absent copy then counts as damaged
+     */
     private Promise<Void> verify(BookieId bookie, EntrySpan span, LongPredicate wanted, boolean listed) {
         int slot = span.fragment().bookies().indexOf(bookie);
         return Async.forEachWhile(

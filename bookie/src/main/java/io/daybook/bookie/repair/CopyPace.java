@@ -7,18 +7,25 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How many entries a bookie copies at once, all ledgers together, so that repairs leave room for those who write and read. Within the configured rate it is as many as hardly wait for each other:
- * when copies take longer than the fastest did lately, something is busy, and fewer are begun. Belongs to its loop.
+ * Throttles the copying of entries by all repairs on one bookie, so that clients keep their share of disks and network.
+ *
+ * <p>There are two limits. The configured copy rate limits the bytes per second. An adaptive window limits the number
+ * of copies in flight: if the average copy takes longer than the fastest recent one, requests are queuing somewhere,
+ * and the window shrinks.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class CopyPace {
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long BYTES_MAX = 4 << 20; // under way
-    private static final int ENTRIES_MAX = 256; // under way
-    // Entries that may wait somewhere on their way; with none, it would not be known when there is room again
+    private static final long BYTES_MAX = 4 << 20;
+    private static final int ENTRIES_MAX = 256;
+    // The number of copies that the window allows to queue. Without this margin it could not grow when capacity becomes
+    // free.
     private static final int QUEUED = 4;
-    // Copies may be this much ahead of the rate, or there would be a timer for each entry
+    // Copying may run this far ahead of the configured rate. Otherwise every entry would need a timer.
     private static final long CREDIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final long FASTEST_NANOS = 10 * SECOND_NANOS; // how long the fastest copy is one to go by
+    // The length of a period in which the minimum latency is measured. The current and the previous period count.
+    private static final long FASTEST_NANOS = 10 * SECOND_NANOS;
 
     private final Loop loop;
     private final double nanosPerByte;
@@ -29,7 +36,7 @@ final class CopyPace {
     private long paidUntilNanos;
     private boolean resting;
 
-    // Since the room was last reckoned.
+    // The copies that have completed since the window was last resized.
     private int copied;
     private long copiedBytes;
     private long copiedNanos;
@@ -45,7 +52,12 @@ final class CopyPace {
         this.fastestUntilNanos = paidUntilNanos + FASTEST_NANOS;
     }
 
-    /** Whether one more entry may be copied now, which {@link #copied} or {@link #left} ends. If not, {@code later} runs when there is room. */
+    /**
+     * Acquires a permit to copy one entry. The caller must return it with {@link #copied} or {@link #left}.
+     *
+     * @param onAvailable called when a permit is available again, if this call returns false
+     * @return whether the permit was acquired
+     */
     boolean enter(Runnable later) {
         if (free()) {
             open++;
@@ -55,7 +67,12 @@ final class CopyPace {
         return false;
     }
 
-    /** One was copied: so many bytes, {@code nanos} after it had entered. */
+    /**
+     * Releases the permit of an entry that was copied.
+     *
+     * @param bytes the number of bytes written
+     * @param nanos the time since the permit was acquired
+     */
     void copied(long bytes, long nanos) {
         long now = loop.clock().nanos();
         paidUntilNanos = Math.max(now, paidUntilNanos) + (long) (bytes * nanosPerByte);
@@ -74,13 +91,16 @@ final class CopyPace {
         left(1);
     }
 
-    /** So many are under way no more. */
+    /** Releases the permits of {@code entries} entries without recording their latency. */
     void left(int entries) {
         open -= entries;
         admit();
     }
 
-    /** Those that would be under way if none waited, and a few more. */
+    /**
+     * Moves the window halfway to its target: the number of copies that would be in flight without queuing, plus a
+     * margin.
+     */
     private void reckon() {
         double unhindered = room * Math.min(fastestNanos, fastestBefore) * copied / Math.max(1, copiedNanos);
         double most = Math.min(ENTRIES_MAX, (double) BYTES_MAX * copied / Math.max(1, copiedBytes));

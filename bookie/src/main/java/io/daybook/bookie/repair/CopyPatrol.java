@@ -17,12 +17,16 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Finds missing copies that no process has reported, as when a writer closes a ledger and exits while a bookie is slow.
- * It asks the bookies for their lists of entries, one closed ledger at a time: once after the ledger is closed, and then
- * weekly. A bookie that is suspect for a ledger counts as lacking its copies.
+ * Finds missing copies that no process has reported. They occur, for example, when a writer closes a ledger and exits
+ * while a bookie is slow.
  *
- * <p>A new auditor checks all ledgers again. It starts with the newest ones, which its predecessors are least likely to
- * have reached. Belongs to its loop.
+ * <p>The patrol requests the bookies' lists of entries for one closed ledger at a time: once after the ledger is
+ * closed, and then every week. A bookie that may have lost entries of a ledger counts as lacking its copies.
+ *
+ * <p>A new auditor checks all ledgers again. It starts with the newest ledgers, which earlier auditors are least likely
+ * to have checked.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class CopyPatrol {
     private static final Logger LOG = LoggerFactory.getLogger(CopyPatrol.class);
@@ -102,7 +106,7 @@ final class CopyPatrol {
         pending.remove(ledger.value());
         return check(ledger)
                 .exceptionally(failure -> {
-                    LOG.debug("ledger={} its copies cannot be checked now: {}", ledger, failure.getMessage());
+                    LOG.debug("ledger={} cannot check its copies, will retry: {}", ledger, failure.getMessage());
                     retryLater(ledger);
                     return null;
                 })

@@ -18,7 +18,12 @@ import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.List;
 
-/** Reads single copies of a ledger's entries and verifies their checksums. It never fences. Belongs to its loop. */
+/**
+ * Reads single copies of a ledger's entries from given bookies, and verifies their checksums. It never fences the
+ * ledger.
+ *
+ * <p>Thread safety: confined to its loop.
+ */
 final class CopyReader {
     /** The entry id that asks a bookie for the highest entry that it stores. */
     static final long LAST_ENTRY = -1;
@@ -26,8 +31,8 @@ final class CopyReader {
     /** How many reads a caller should keep in flight. */
     static final int PARALLELISM = 32;
 
-    /** The problem of a bookie that gives no response. */
-    static final String NO_RESPONSE = "does not answer";
+    /** The {@link Copy#problem} that is reported when a bookie does not respond. */
+    static final String NO_RESPONSE = "does not respond";
 
     private static final int BUSY_RETRIES = 10;
     private static final Duration FIRST_BACKOFF = Duration.ofMillis(5);
@@ -42,15 +47,15 @@ final class CopyReader {
         SUSPECT,
         /** The bookie cannot read the entry, or its checksum is wrong. */
         DAMAGED,
-        /** The bookie gave no response about the entry. */
+        /** The bookie did not respond, or its response says nothing about the entry. */
         UNAVAILABLE
     }
 
     /**
      * The result of one read.
      *
-     * @param entry the id of the entry if it is valid, otherwise -1
-     * @param problem why the copy is not valid, with the bookie as the implied subject
+     * @param entry the id of the entry if the copy is valid, otherwise -1
+     * @param problem why the copy is not valid, worded to follow the bookie's id, such as "has no copy"
      */
     record Copy(State state, long entry, String problem) {}
 
@@ -98,7 +103,7 @@ final class CopyReader {
                 .thenCompose(copy -> copy);
     }
 
-    /** Releases {@code response}. */
+    /** Checks the status and the checksum of a response, and releases the response. */
     private Copy verify(Response.Read response, long entry) {
         Status status = response.status();
         ByteBuf body = response.body();
@@ -116,7 +121,7 @@ final class CopyReader {
         return switch (status) {
             case UNKNOWN_STATE -> new Copy(State.SUSPECT, -1, "may have lost entries");
             case IO_ERROR -> new Copy(State.DAMAGED, -1, "cannot read its copy");
-            default -> new Copy(State.UNAVAILABLE, -1, "answers " + status);
+            default -> new Copy(State.UNAVAILABLE, -1, "responds with " + status);
         };
     }
 }

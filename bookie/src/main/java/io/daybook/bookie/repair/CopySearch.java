@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Searches for one readable copy of each entry of a ledger, and reports the entries that have none. A copy counts only
- * if a registered bookie returns it with a correct checksum. Used once; belongs to its loop.
+ * if a registered bookie returns it with a correct checksum.
+ *
+ * <p>Thread safety: an instance is used once, and is confined to its loop.
  */
 final class CopySearch {
     private final ClientLoop client;
@@ -36,7 +38,7 @@ final class CopySearch {
     private final LongPredicate knownLost;
     private final CopyReader reader;
 
-    /** Bookies that are not asked again, with the reasons. */
+    /** The bookies that get no further requests, each with the reason. */
     private final Map<BookieId, String> unavailable = new TreeMap<>();
 
     /** Bookies of the open fragment that may have acknowledged entries which the search cannot see. */
@@ -45,7 +47,12 @@ final class CopySearch {
     private final Map<String, EntryRanges> unreadableByReason = new TreeMap<>();
     private long lastEntry = -1;
 
-    /** @param without a bookie whose copies do not count; only its entries are searched. Null searches all sealed entries. */
+    /**
+     * Creates a search.
+     *
+     * @param without a bookie whose copies do not count. Only the entries that it should store are searched. If null,
+     *     all entries of sealed fragments are searched.
+     */
     CopySearch(ClientLoop client, LedgerId ledger, LedgerMetadata metadata, @Nullable BookieId without) {
         this.client = client;
         this.loop = client.loop();
@@ -114,8 +121,8 @@ final class CopySearch {
     }
 
     /**
-     * Asks the bookies in turn. An entry of the open fragment may never have been written, so it is reported only if a
-     * bookie has a damaged copy.
+     * Reads an entry from one bookie after another until a copy is valid. An entry of the open fragment may never have
+     * been written, so it is reported only if a bookie has a damaged copy.
      */
     private Promise<Void> search(long entry, List<BookieId> bookies, boolean exists, Set<String> problems) {
         if (bookies.isEmpty()) {
@@ -171,8 +178,8 @@ final class CopySearch {
     }
 
     /**
-     * An acknowledged entry of the open fragment was on an ack quorum. The search has therefore seen it if fewer bookies
-     * than that are unknown in each write set.
+     * Returns whether the search has seen every acknowledged entry of the open fragment. Such an entry is on an ack
+     * quorum of bookies, so it was seen if fewer bookies than that are excluded or uncertain in each write set.
      */
     private boolean hasSeenAllAcknowledged() {
         List<BookieId> ensemble = metadata.lastFragment().bookies();

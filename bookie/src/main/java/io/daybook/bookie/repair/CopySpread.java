@@ -13,14 +13,20 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** How well the copies of a fragment are spread over zones or racks, and whether another bookie would spread them better. */
+/**
+ * Measures how well the copies of a fragment are spread over failure domains (zones or racks), and finds a replacement
+ * bookie that improves the spread.
+ */
 final class CopySpread {
     private CopySpread() {}
 
-    /** The copies of {@code slot} would be better off on {@code to}. */
+    /** A move of the copies in ensemble position {@code slot} to the bookie {@code to}. */
     record Move(int slot, BookieId to) {}
 
-    /** A move after which more write sets span more zones or racks; null if there is none, or a bookie of the fragment is away. On the loop of {@code home}. */
+    /**
+     * Returns a move that makes the write sets span more failure domains. Returns null if there is no such move, or if
+     * a bookie of the fragment is not registered. Must be called on the loop of {@code client}.
+     */
     static @Nullable Move better(Replication replication, Fragment fragment, ClientLoop home) {
         Candidates candidates = home.candidates();
         List<BookieId> members = fragment.bookies();
@@ -41,7 +47,7 @@ final class CopySpread {
         return null;
     }
 
-    /** Domains of each write set, added up. */
+    /** Returns the number of distinct failure domains in each write set, summed over all write sets. */
     private static int spread(Replication replication, List<BookieId> members, Candidates candidates) {
         FailureDomain kind = WidestPlacement.domain(candidates);
         int sum = 0;
@@ -55,6 +61,7 @@ final class CopySpread {
         return sum;
     }
 
+    /** Returns the highest spread that the failure domains of the writable bookies allow. */
     private static int best(Replication replication, Candidates candidates) {
         FailureDomain kind = WidestPlacement.domain(candidates);
         long domains = candidates.writable().stream()

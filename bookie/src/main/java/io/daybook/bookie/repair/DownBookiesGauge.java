@@ -10,8 +10,11 @@ import io.daybook.ledger.metadata.Membership;
 import java.time.Duration;
 
 /**
- * Counts the bookies that belong to the cluster but are not registered. Their ledgers lack copies before any of them is
- * marked. Every bookie counts for itself, so the value needs no auditor. Belongs to its loop.
+ * Updates the metric for the number of bookies that belong to the cluster but are not registered. The ledgers of such a
+ * bookie are under-replicated even before the auditor marks them. Every bookie computes the value itself, so the metric
+ * works without an auditor.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class DownBookiesGauge implements AutoCloseable {
     /** The registry does not report that a bookie was decommissioned, so the gauge polls while one is down. */

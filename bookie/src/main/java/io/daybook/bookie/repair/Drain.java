@@ -19,8 +19,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has all copies of one bookie made anew on others, while it still serves them or after it was lost: marks its ledgers, and the repairers of the cluster do the work. Whoever begins
- * again goes on where it was. Safe from any thread, one step at a time.
+ * Moves all copies off one bookie, which may be running or lost. It only marks the bookie's ledgers for repair; the
+ * replicators of the cluster copy the entries. A drain that is interrupted and started again continues with the
+ * remaining ledgers.
+ *
+ * <p>Thread safety: methods may be called from any thread, but calls of {@link #step} must not overlap.
  */
 public final class Drain {
     private static final long MARK_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -32,11 +35,13 @@ public final class Drain {
     private final RepairReason reason;
     private final Loop loop;
 
-    private LedgerSet marked = new LedgerSet(); // when they were closed
+    // The closed ledgers that this drain has marked since markedNanos. Open ledgers are marked again in every step.
+    private LedgerSet marked = new LedgerSet();
     private long markedNanos;
-    private SortedMap<LedgerId, LedgerMetadata> examples = new TreeMap<>(); // of those that the last step found
+    // The first few ledgers that the last step found on the bookie.
+    private SortedMap<LedgerId, LedgerMetadata> examples = new TreeMap<>();
 
-    /** Of a bookie that is up. */
+    /** Creates the drain of a running bookie. */
     public Drain(RepairAccess access, BookieId bookie) {
         this(access, bookie, RepairReason.LEAVING);
     }
@@ -58,20 +63,23 @@ public final class Drain {
         this.loop = loop;
     }
 
-    /** Of a bookie that is down and will not return: nobody waits for it. */
+    /**
+     * Creates the drain of a bookie that is down and will not return. Its ledgers are repaired without the lost-after
+     * delay.
+     */
     public static Drain ofLost(RepairAccess access, BookieId bookie) {
         return new Drain(access, bookie, RepairReason.GONE);
     }
 
     /**
-     * What is still on the bookie.
+     * The ledgers that are still on the bookie.
      *
-     * @param ledgers that name it
-     * @param open how many of them are not closed
-     * @param bytes of payload, at most, that the closed ones have
-     * @param bookiesNeeded bookies that the widest of them is spread over
-     * @param certain false if there are ledgers whose records cannot be read: they may be on the bookie, too
-     * @param openOne one of those still written to, null if there is none
+     * @param ledgers the number of ledgers whose metadata lists the bookie
+     * @param open the number of those ledgers that are not closed
+     * @param bytes the total length of the closed ledgers, which is an upper bound of their payload on the bookie
+     * @param bookiesNeeded the largest ensemble size among the ledgers
+     * @param certain false if the metadata of some ledgers is unreadable, so that they may be on the bookie too
+     * @param openOne one of the open ledgers, or null if there is none
      */
     public record Left(
             int ledgers,
@@ -82,14 +90,14 @@ public final class Drain {
             @Nullable LedgerId openOne) {}
 
     /**
-     * A ledger that still names the bookie.
+     * A ledger whose metadata still lists the bookie.
      *
      * @param needsWriter whether the bookie is in the ensemble of the open fragment, which only the writer may change
-     * @param obstacle why its last repair could not finish; empty if none is known
+     * @param obstacle why the last attempt to repair the ledger could not finish; empty if no reason is known
      */
     public record Pending(LedgerId ledger, LedgerMetadata metadata, boolean needsWriter, String obstacle) {}
 
-    /** Returns a few of the ledgers that the last {@link #step} found, to say what the drain is waiting for. */
+    /** Returns a few of the ledgers that the last {@link #step} found, to show what the drain is waiting for. */
     public Promise<List<Pending>> pending() {
         return Async.on(
                 loop,
@@ -109,17 +117,20 @@ public final class Drain {
                                         mark == null ? "" : mark.obstacle()))));
     }
 
-    /** The same for another bookie; what was read of the ledgers is not read again. */
+    /** Returns a drain of another bookie that shares this drain's cache of ledger metadata. */
     public Drain of(BookieId other) {
         return new Drain(marks, ledgers, other, reason, loop);
     }
 
-    /** Looks which ledgers name the bookie, and marks them unless {@code dryRun}. */
+    /** Finds the ledgers that are still on the bookie, and marks them for repair unless {@code dryRun} is set. */
     public Promise<Left> step(boolean dryRun) {
         return Async.on(loop, () -> look(dryRun));
     }
 
-    /** How many of the ledgers marked so far have been moved; for whoever waits for a long {@link #step}. */
+    /**
+     * Counts the ledgers that were marked and have been moved since. It may be called during a long {@link #step} to
+     * report progress.
+     */
     public Promise<Long> moved() {
         return Async.on(
                 loop,
@@ -132,7 +143,8 @@ public final class Drain {
 
     private Promise<Left> look(boolean dryRun) {
         if (loop.clock().nanos() - markedNanos > MARK_AGAIN_NANOS) {
-            marked = new LedgerSet(); // somebody may have taken marks back
+            // Marks all ledgers again, because another process may have withdrawn marks.
+            marked = new LedgerSet();
             markedNanos = loop.clock().nanos();
         }
         examples = new TreeMap<>();
@@ -168,7 +180,10 @@ public final class Drain {
                         new Left(counts[0], counts[1], bytes[0], counts[2], !ledgers.hasUnreadable(), openOne[0]));
     }
 
-    /** Whether a mark has any effect now: the last fragment of an open ledger stays where it is, unless the bookie is lost. */
+    /**
+     * Returns whether marking the ledger has any effect now. The last fragment of an open ledger is moved only if the
+     * bookie is lost.
+     */
     private boolean movable(LedgerMetadata record) {
         List<Fragment> fragments = record.fragments();
         return record.closed()

@@ -19,10 +19,13 @@ import java.util.function.LongBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which entries of a ledger one bookie has, or why it does not tell. Of a large ledger it is asked for a part at a time, since it has others to serve; a bookie that knows no parts lists all at once.
+ * The list of the entries of a ledger that one bookie stores, or the reason why the bookie did not return a list.
+ *
+ * <p>A large ledger is listed in parts, so that the bookie can serve other requests in between. A bookie that does not
+ * support partial lists returns the whole list in one response.
  */
 final class EntryList {
-    /** Entries of a part. */
+    /** The number of entry ids that one request covers. */
     static final long PART = 1 << 20;
 
     private static final Duration DELAY_BETWEEN_PARTS = Duration.ofMillis(20);
@@ -37,17 +40,17 @@ final class EntryList {
     }
 
     /**
-     * Asks {@code bookie}; never fails.
+     * Requests the list from {@code bookie}. The promise never fails; see {@link #silence}.
      *
-     * @param end the entry after the last that matters
-     * @param partsOnly whether a bookie that would list a large ledger all at once is not asked
+     * @param end the id after the last entry that the caller needs
+     * @param partsOnly whether to skip the request if the bookie would list a large ledger in a single response
      */
     static Promise<EntryList> ask(ClientLoop home, LedgerId ledger, BookieId bookie, long end, boolean partsOnly) {
         boolean parted = end > PART && home.listsParts(bookie);
 
         EntryList list = new EntryList(parted ? PART : Long.MAX_VALUE);
         if (partsOnly && end > PART && !parted) {
-            list.silence = "is not registered, or lists a large ledger only as a whole";
+            list.silence = "is not registered, or cannot list a large ledger in parts";
             return home.loop().completed(list);
         }
         return list.fetchNextPart(home, ledger, bookie, end);
@@ -74,28 +77,28 @@ final class EntryList {
     private void heard(Response.@Nullable ListEntries answer) {
         byte[] list = answer == null ? null : answer.availability();
         if (answer == null) {
-            silence = "does not answer";
+            silence = "does not respond";
         } else if (answer.status() == Status.OK && list != null) {
             try {
                 parts.add(AvailabilityOfEntries.decode(list));
             } catch (MalformedFrameException malformed) {
-                silence = "answers what cannot be read: " + malformed.getMessage();
+                silence = "returns a malformed list: " + malformed.getMessage();
             }
         } else if (answer.status().certainNegative()) {
             parts.add(AvailabilityOfEntries.NONE);
         } else {
             suspect = answer.status() == Status.UNKNOWN_STATE;
-            silence = suspect ? "may have lost entries" : "answers " + answer.status();
+            silence = suspect ? "may have lost entries" : "responds with " + answer.status();
         }
     }
 
-    /** Why the bookie does not tell, null if it does. */
+    /** Returns why the bookie did not return a list, worded to follow the bookie's id, or null if it did. */
     @Nullable
     String silence() {
         return silence;
     }
 
-    /** Whether it does not tell because it may have lost entries. */
+    /** Returns whether the bookie refused to list the entries because it may have lost some. */
     boolean suspect() {
         return suspect;
     }
@@ -105,7 +108,10 @@ final class EntryList {
         return part < parts.size() && parts.get((int) part).contains(entry);
     }
 
-    /** How many of some entries are there; see {@link AvailabilityOfEntries#count}. */
+    /**
+     * Counts how many of the wanted entries from {@code first} to before {@code end} the bookie stores; see
+     * {@link AvailabilityOfEntries#count}.
+     */
     long count(long first, long end, LongBinaryOperator wanted) {
         long total = 0;
         for (int i = 0; i < parts.size(); i++) {

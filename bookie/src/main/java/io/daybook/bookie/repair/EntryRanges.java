@@ -6,14 +6,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Ranges of entries that are found one by one, in any order. */
+/** Collects entry ids, which may be added in any order, and merges them into ranges. */
 final class EntryRanges {
     private static final int NAMED_MAX = 8;
 
     private final TreeMap<Long, Long> lastByFirst = new TreeMap<>();
     private final int apart;
 
-    /** @param apart how far entries of one range may be from each other: 1 if there is none between them */
+    /**
+     * Creates an empty set of ranges.
+     *
+     * @param maxDistance the largest difference between neighbouring ids of one range; 1 merges only consecutive ids
+     */
     EntryRanges(int apart) {
         this.apart = apart;
     }
@@ -35,12 +39,12 @@ final class EntryRanges {
         return lastByFirst.isEmpty();
     }
 
-    /** The last entry of each range by its first one. */
+    /** Returns the ranges as a map from first entry id to last entry id. */
     SortedMap<Long, Long> lastByFirst() {
         return Collections.unmodifiableSortedMap(lastByFirst);
     }
 
-    /** The first few, for people: {@code 5, 7 to 9}. */
+    /** Formats the first few ranges for a message, such as {@code 5, 7 to 9}. */
     @Override
     public String toString() {
         String named = lastByFirst.entrySet().stream()

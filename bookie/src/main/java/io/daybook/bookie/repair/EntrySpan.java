@@ -8,13 +8,15 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * The entries of one fragment, which it iterates in order.
+ * The range of entry ids in one fragment. It iterates over the ids in ascending order.
  *
  * @param end the id after the last entry
  */
 record EntrySpan(Fragment fragment, long end) implements Iterable<Long> {
 
-    /** Returns the spans of the fragments that can no longer change. */
+    /**
+     * Returns the spans of the sealed fragments: all fragments of a closed ledger, and all but the last of an open one.
+     */
     static List<EntrySpan> sealed(LedgerMetadata metadata) {
         List<Fragment> fragments = metadata.fragments();
         List<EntrySpan> spans = new ArrayList<>();

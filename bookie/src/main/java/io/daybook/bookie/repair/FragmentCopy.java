@@ -31,20 +31,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies entries of one sealed fragment to the bookies that lack them: any valid copy, byte for byte, and is done when each is on disk there (R73). As many entries
- * are under way at once as the {@link CopyPace} lets. Belongs to its loop.
+ * Copies the entries of one fragment to the bookies that lack them. For each entry it reads any copy with a valid
+ * checksum, and writes the same bytes to the destinations. It completes only when all copies are durable (R73). The
+ * {@link CopyPace} limits the number of entries in flight.
+ *
+ * <p>Thread safety: an instance is used once, and is confined to its loop.
  */
 final class FragmentCopy {
     private static final Logger LOG = LoggerFactory.getLogger(FragmentCopy.class);
-    private static final int AT_ONCE_MAX = 100_000; // entries in one task of the loop
-    /** Of an entry, while bookies say that they are too busy: together about five seconds. */
+    // Limits how long one task occupies the loop while it skips entries that need no copy.
+    private static final int AT_ONCE_MAX = 100_000;
+    /** The maximum number of retries of one entry while bookies are busy. The backoffs add up to about five seconds. */
     private static final int PAUSES_MAX = 10;
 
-    /** Answers to a read that say something of the entry; others are about the bookie. */
+    /** The read statuses that describe the entry. All other statuses describe the state of the bookie. */
     private static final Set<Status> ABOUT_ENTRY =
             EnumSet.of(Status.NO_SUCH_ENTRY, Status.NO_SUCH_LEDGER, Status.IO_ERROR, Status.UNKNOWN_STATE);
 
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5); // the first; each is twice the one before
+    // Doubles with each retry.
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final LedgerId ledger;
     private final Replication replication;
@@ -62,32 +67,35 @@ final class FragmentCopy {
     private final UnreadableEntries unreadable;
     private final TreeSet<Long> underWay = new TreeSet<>();
 
-    private long end; // the last entry that is to be copied now
+    // The last entry to copy. It is lowered when too many entries are unreadable.
+    private long end;
     private long next;
     private int open;
     private long copied;
     private long bytes;
-    private boolean waiting; // for the pace
-    private boolean queued; // a task that copies on
+    private boolean throttled;
+    // Whether a task that continues the copy is queued on the loop.
+    private boolean queued;
 
     /**
-     * Who gets copies for a slot.
+     * The bookie that receives the copies of one slot of the ensemble.
      *
-     * @param bookie the one that holds the slot, or will
-     * @param lacks whether it needs a copy of an entry of the slot
-     * @param sure whether what it needs it certainly has not; one that may have lost entries cannot tell which
+     * @param bookie the bookie that has the slot, or will have it after the repair
+     * @param lacks tests whether the bookie needs a copy of an entry of the slot
+     * @param certain whether the bookie is known not to have the entries that it needs. This is false for a bookie that
+     *     may have lost entries, so that bookie is also tried as a source.
      */
     record Destination(BookieId bookie, LongPredicate lacks, boolean sure) {}
 
     /**
-     * What came of it.
+     * The outcome of a copy.
      *
-     * @param entries copied
-     * @param bytes copied
-     * @param lost entries that are on no bookie any more
-     * @param unreadable entries that could not be copied, while all others were
-     * @param obstacle why not everything could be copied now, null if it was
-     * @param refusing the bookie that did not take its copies, if that was the obstacle
+     * @param entries the number of entries copied
+     * @param bytes the number of bytes written
+     * @param lost the entries that no bookie has any more
+     * @param unreadable the entries that were skipped because no bookie can return them now
+     * @param obstacle why the copy stopped early, or null if it did not
+     * @param refusing the destination that rejected a write, if that was the obstacle
      */
     record Result(
             long entries,
@@ -97,17 +105,20 @@ final class FragmentCopy {
             @Nullable String obstacle,
             @Nullable BookieId refusing) {
 
-        /** Whether each entry has its copies now. */
+        /** Returns whether every entry was copied. */
         boolean complete() {
             return obstacle == null && lost.isEmpty() && unreadable.isEmpty();
         }
     }
 
     /**
-     * @param last last entry of the fragment; less than its first one if it has none
-     * @param destinations by slot
-     * @param gone whether a bookie that is not registered counts as lost, so that nobody waits for it
-     * @param unreadable gets the entries that no bookie delivers
+     * Creates a copy that does nothing until it is started.
+     *
+     * @param last the last entry of the fragment; less than its first entry if the fragment is empty
+     * @param destinations the destination of each slot that needs copies
+     * @param gone tests whether an unregistered bookie counts as lost, in which case the copy does not wait for it to
+     *     return
+     * @param unreadable collects the entries that no bookie can return
      */
     FragmentCopy(
             LedgerId ledger,
@@ -136,20 +147,20 @@ final class FragmentCopy {
         this.next = destinations.isEmpty() ? last + 1 : fragment.firstEntry();
     }
 
-    /** Begins; completes when every copy is on disk, or with what stood in the way. */
+    /** Starts copying. The promise completes when all copies are durable, or when an obstacle stops the copy. */
     Promise<Result> start() {
         copyOn();
         return result;
     }
 
-    /** Copies nothing more; what is under way may still arrive, and does no harm. */
+    /** Stops copying. Writes in flight may still be applied, which is harmless. */
     void cancel(String why) {
         finish(why, null);
     }
 
     private void copyOn() {
         long first = next;
-        while (!result.isDone() && !waiting && next <= end) {
+        while (!result.isDone() && !throttled && next <= end) {
             if (next - first >= AT_ONCE_MAX) {
                 copyOnLater();
                 return;
@@ -162,7 +173,7 @@ final class FragmentCopy {
                 underWay.add(next);
                 new EntryCopy(next++, lacking).askNext();
             } else {
-                waiting = true;
+                throttled = true;
             }
         }
         if (open == 0 && next > end) {
@@ -180,7 +191,7 @@ final class FragmentCopy {
         }
     }
 
-    /** An entry is done with. */
+    /** Records that an entry was copied or skipped, and starts no further entries if too many are unreadable. */
     private void ended(long entry) {
         open--;
         underWay.remove(entry);
@@ -193,7 +204,7 @@ final class FragmentCopy {
     }
 
     private void onRoom() {
-        waiting = false;
+        throttled = false;
         copyOn();
     }
 
@@ -216,18 +227,25 @@ final class FragmentCopy {
         }
     }
 
-    /** One entry on its way: ask the bookies that should have it, one after the other, then give it to those that lack it. */
+    /**
+     * Copies one entry. It reads from the bookies of the write set, one after another, and writes the first valid copy
+     * to the destinations.
+     */
     private final class EntryCopy {
         private final long entry;
         private final long beganNanos = loop.clock().nanos();
         private List<BookieId> lacking;
-        private long given; // bytes
+        private long given;
         private int asked;
-        private boolean promising; // one that was asked may soon deliver
+        // Whether a source failed in a way that a retry may fix.
+        private boolean promising;
         private int pauses;
-        private @Nullable String unsure; // why a bookie that did not deliver may still have it
-        private boolean told; // one that was asked has said that it cannot deliver
-        private boolean away; // one that may have it is away, or too busy to tell
+        // Why a source that did not return the entry may still have it. Null if all sources certainly lack it.
+        private @Nullable String unsure;
+        // Whether a source has confirmed that it cannot return the entry.
+        private boolean told;
+        // Whether a source that may have the entry is temporarily down or busy.
+        private boolean away;
 
         EntryCopy(long entry, List<BookieId> lacking) {
             this.entry = entry;
@@ -243,7 +261,8 @@ final class FragmentCopy {
                         && itself.sure()
                         && itself.bookie().equals(bookie)
                         && itself.lacks().test(entry)) {
-                    told = true; // that it lacks the entry
+                    // This source is a destination that is known to lack the entry.
+                    told = true;
                     continue;
                 }
                 if (home.candidates().registered(bookie)) {
@@ -260,12 +279,15 @@ final class FragmentCopy {
             }
         }
 
-        /** Whether a request may fare better after a pause: a busy bookie is asked several times, one that gave no answer once more. */
-        private boolean worthRepeating(@Nullable Status answer) {
-            return answer == null ? pauses == 0 : answer == Status.BUSY && pauses < PAUSES_MAX;
+        /**
+         * Returns whether a request should be retried after a backoff: several times if the bookie is busy, and once if
+         * it did not respond.
+         */
+        private boolean worthRepeating(@Nullable Status status) {
+            return status == null ? pauses == 0 : status == Status.BUSY && pauses < PAUSES_MAX;
         }
 
-        /** Begins again later, unless it was too often. */
+        /** Restarts the copy of this entry after a backoff. Returns false if the retries are used up. */
         private boolean pause() {
             if (pauses == PAUSES_MAX) {
                 return false;
@@ -290,7 +312,7 @@ final class FragmentCopy {
                     .onComplete(response -> onAnswer(bookie, response), failure -> {
                         promising |= worthRepeating(null);
                         away = true;
-                        unsure = "%s does not answer (%s)".formatted(bookie, String.valueOf(failure));
+                        unsure = "%s does not respond (%s)".formatted(bookie, String.valueOf(failure));
                         askNext();
                     });
         }
@@ -313,13 +335,13 @@ final class FragmentCopy {
                 told |= ABOUT_ENTRY.contains(answer.status());
                 away |= !ABOUT_ENTRY.contains(answer.status());
                 if (!answer.status().certainNegative()) {
-                    unsure = "%s answers %s".formatted(bookie, answer.status());
+                    unsure = "%s responds with %s".formatted(bookie, answer.status());
                 }
                 askNext();
             }
         }
 
-        /** The stored bytes if they are as they were written, else null; takes {@code body} over. */
+        /** Returns the stored bytes if their checksum is correct, otherwise null. Takes ownership of {@code body}. */
         private @Nullable ByteBuf valid(BookieId bookie, ByteBuf body) {
             ByteBuf copy = body.retainedDuplicate();
             try {
@@ -335,7 +357,8 @@ final class FragmentCopy {
         private void give(ByteBuf copy) {
             int size = copy.readableBytes();
             int[] waiting = {lacking.size()};
-            List<BookieId> refusing = new ArrayList<>(); // for now
+            // The destinations whose write failed and should be retried.
+            List<BookieId> refusing = new ArrayList<>();
             for (BookieId bookie : lacking) {
                 Request add = new Request.Add(
                         Tag.V2_HIGH, ledger.value(), entry, masterKey, copy.retainedDuplicate(), true, false);
@@ -354,7 +377,7 @@ final class FragmentCopy {
                                 refusing.add(bookie);
                             } else {
                                 String why = answer == null ? String.valueOf(failure) : "" + answer.status();
-                                finish("%s does not take entry %d (%s)".formatted(bookie, entry, why), bookie);
+                                finish("%s does not accept entry %d (%s)".formatted(bookie, entry, why), bookie);
                             }
                             if (--waiting[0] == 0) {
                                 onGiven(refusing);
@@ -388,7 +411,10 @@ final class FragmentCopy {
             skip();
         }
 
-        /** Goes on with others, unless it is for a bookie that may be back soon, or cannot deliver others either. */
+        /**
+         * Skips an entry that cannot be read. Stops the whole copy instead if a source may be back soon, if no source
+         * responded about the entry, or if the fragment must not be split.
+         */
         private void onUnreadable(String why) {
             if (result.isDone()) {
                 return;
@@ -404,7 +430,8 @@ final class FragmentCopy {
         private void skip() {
             ended(entry);
             pace.left(1);
-            copyOnLater(); // many in a row must not become one call inside the other
+            // Continues in a new task, so that a long run of skipped entries cannot overflow the stack.
+            copyOnLater();
         }
     }
 }

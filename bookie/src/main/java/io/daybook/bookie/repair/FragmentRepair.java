@@ -30,11 +30,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the steps of a {@link RepairPlan} that copy entries, and records their progress. The metadata names a new
- * bookie only after all its copies are durable (R73).
+ * Executes the steps of a {@link RepairPlan} that copy entries, and records their progress. A new bookie is put into
+ * the ledger's metadata only after all its copies are durable (R73).
  *
- * <p>Each step completes with the ledger's latest known metadata, or with null if the ledger was deleted. One instance
- * serves one attempt under one lock. Belongs to its loop.
+ * <p>Each step completes with the ledger's latest known metadata, or with null if the ledger was deleted.
+ *
+ * <p>Thread safety: an instance serves one repair attempt under one lock, and is confined to its loop.
  */
 final class FragmentRepair {
     private static final Logger LOG = LoggerFactory.getLogger(FragmentRepair.class);
@@ -53,15 +54,15 @@ final class FragmentRepair {
 
     private boolean openFragmentChecked;
 
-    /** What the bookies have of the ledger's first {@link #listedEntries} entries. */
+    /** Caches each bookie's list of the ledger's first {@link #listedEntries} entries. */
     private final Map<BookieId, EntryList> lists = new TreeMap<>();
 
     private long listedEntries;
 
     /**
-     * One copy of a fragment's entries.
+     * The description of one {@link FragmentCopy}.
      *
-     * @param replacements the bookies that take over slots afterwards; empty for a refill
+     * @param replacements the bookies that take over slots after the copy; empty for a refill
      * @param completes whether the fragment has all its copies afterwards
      */
     private record Job(
@@ -183,12 +184,12 @@ final class FragmentRepair {
                     if (result.obstacle() != null) {
                         obstacles.put(fragment.firstEntry(), result.obstacle());
                     }
-                    // The writer may have sealed the fragment meanwhile. The next attempt sees that.
+                    // The writer may have sealed the fragment meanwhile. The next attempt handles that.
                     return loop.<@Nullable Versioned<LedgerMetadata>>completed(current);
                 });
     }
 
-    /** Forgets the obstacle of the fragment that was open, so that it is repaired as a sealed one. */
+    /** Clears the obstacle of the fragment that was open, so that it is now repaired as a sealed fragment. */
     void onClosed(Fragment wasOpen) {
         obstacles.remove(wasOpen.firstEntry());
     }
@@ -219,7 +220,10 @@ final class FragmentRepair {
         });
     }
 
-    /** Copies, then commits. The incarnations that are read first make the commit fail if a target loses data. */
+    /**
+     * Copies the entries, and then updates the metadata. The incarnations of the new bookies are read first, so that
+     * the update fails if one of them loses data in between.
+     */
     private Promise<@Nullable Versioned<LedgerMetadata>> execute(Versioned<LedgerMetadata> current, Job job) {
         List<BookieId> lost = lostBookies(job);
         return context.locks()
@@ -231,7 +235,7 @@ final class FragmentRepair {
                     if (client.closed()) {
                         return loop.<@Nullable Versioned<LedgerMetadata>>completed(current);
                     }
-                    // Bookies neither serve nor accept entries of a deleted ledger, which is not a loss.
+                    // The copy also fails if the ledger was deleted, which must not be reported as a loss.
                     return client.metadata().readLinearizable(ledger, loop).thenCompose(latest -> {
                         if (latest != null && !result.lost().isEmpty()) {
                             LOG.error("ledger={} confirmed entries are lost on all bookies: {}", ledger, result.lost());
@@ -251,7 +255,7 @@ final class FragmentRepair {
         if (refusing != null) {
             client.quarantine().add(refusing, obstacle);
         }
-        // If a lost bookie has returned, the plan is different now.
+        // If a lost bookie has returned, the obstacle is obsolete and the fragment is planned again.
         if (lost.stream().noneMatch(bookies::registered)) {
             obstacles.put(job.fragment().firstEntry(), obstacle);
         }
@@ -290,8 +294,8 @@ final class FragmentRepair {
     }
 
     /**
-     * Puts the new bookies into the metadata with one write, which fails if the lock is lost (R74). Entries that no
-     * bookie has are noted as lost. Entries that cannot be read now keep their bookies (R75).
+     * Puts the new bookies into the metadata with one compare-and-set, which fails if the lock is lost (R74). Entries
+     * that no bookie has are recorded as lost. Entries that cannot be read now keep their old ensemble (R75).
      */
     private Promise<@Nullable Versioned<LedgerMetadata>> commit(
             Versioned<LedgerMetadata> current, Job job, FragmentCopy.Result result, SortedMap<BookieId, Long> targets) {
@@ -367,7 +371,7 @@ final class FragmentRepair {
 
         @Override
         public void onClientClosed() {
-            copy.cancel("the bookie that repairs it is stopping");
+            copy.cancel("the bookie that runs the repair is stopping");
         }
     }
 

@@ -24,8 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns the repair hints of writers, readers and bookies into marks once their fragment is sealed (R45), and removes
- * obsolete hints. Other hints stay until the repair is done. Belongs to its loop.
+ * Turns repair hints into repair marks. Writers, readers and bookies store a hint when they notice missing copies; the
+ * ledger is marked once the hint's fragment is sealed (R45). Obsolete hints are removed here, and the others by the
+ * repair.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class HintAudit {
     private static final Logger LOG = LoggerFactory.getLogger(HintAudit.class);
@@ -46,7 +49,7 @@ final class HintAudit {
         this.loop = access.home().loop();
     }
 
-    /** Checks the hints of all ledgers, while {@code wanted} holds. */
+    /** Checks the hints of all ledgers. Stops early when {@code shouldContinue} returns false. */
     Promise<Void> run(BooleanSupplier wanted) {
         return hints.ledgers(loop).thenCompose(hinted -> {
             malformed.retainAll(new TreeSet<>(hinted));
@@ -62,7 +65,7 @@ final class HintAudit {
                 .recover(MalformedMetadataException.class, failure -> {
                     // One unreadable node must not stop the repair of the ledgers after it.
                     if (malformed.add(ledger)) {
-                        LOG.error("ledger={} its repair hints are skipped: {}", ledger, failure.getMessage());
+                        LOG.error("ledger={} ignoring its unreadable repair hints: {}", ledger, failure.getMessage());
                     }
                     return null;
                 });
@@ -92,7 +95,10 @@ final class HintAudit {
                         loop));
     }
 
-    /** A hint is obsolete if another bookie has taken the slot, or if the ledger was closed before its entries. */
+    /**
+     * Returns whether a hint is still relevant. It is obsolete if another bookie has taken the slot, or if the ledger
+     * was closed before the hint's entries.
+     */
     private static boolean applies(RepairHint hint, LedgerMetadata metadata) {
         List<Fragment> fragments = metadata.fragments();
         for (int i = 0; i < fragments.size(); i++) {

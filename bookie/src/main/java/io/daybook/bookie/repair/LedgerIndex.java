@@ -17,14 +17,19 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 
 /**
- * The auditor's cache of which ledgers are on which bookies. Every ledger whose metadata it reads is passed to the
- * patrol, and is marked if its copies should be spread further.
+ * The auditor's cache of which ledgers are on which bookies. Whenever it reads a ledger's metadata, it passes the
+ * ledger to the {@link CopyPatrol}, and marks the ledger if its copies should be spread over more zones or racks.
  *
- * <p>The cache can be stale, because any process may move the copies of a closed ledger. {@link #readAll} must
- * therefore precede a decision about all ledgers of a bookie. Belongs to its loop.
+ * <p>The cache can be stale, because any process may move the copies of a closed ledger. Call {@link #readAll} before a
+ * decision that depends on all ledgers of a bookie.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class LedgerIndex {
-    /** Clients with an old view of the registry may have created ledgers on a bookie that was already down. */
+    /**
+     * The cache is refreshed periodically, because clients with an outdated view of the registry may create ledgers on
+     * a bookie that is already down.
+     */
     private static final Duration REFRESH_INTERVAL = Duration.ofHours(1);
 
     private static final Duration READ_ALL_INTERVAL = Duration.ofDays(1);
@@ -49,12 +54,12 @@ final class LedgerIndex {
         this.readAllDueNanos = loop.clock().nanos();
     }
 
-    /** Returns the bookies that ledgers named when they were last read. */
+    /** Returns the bookies that appeared in the metadata of any ledger when it was last read. */
     Set<BookieId> bookies() {
         return ledgers.bookies();
     }
 
-    /** Does the periodic reading. Completes with whether it has read the metadata of all ledgers. */
+    /** Runs the hourly refresh or the daily full read, if one is due. Completes with true after a full read. */
     Promise<Boolean> refreshIfDue() {
         long now = loop.clock().nanos();
         if (now - readAllDueNanos >= 0) {
@@ -79,7 +84,10 @@ final class LedgerIndex {
                 }));
     }
 
-    /** Runs {@code step} for each cached ledger of {@code bookie} that still names it, while {@code wanted} holds. */
+    /**
+     * Runs {@code step} for each cached ledger of {@code bookie} whose metadata still lists that bookie. Stops early
+     * when {@code shouldContinue} returns false.
+     */
     Promise<Void> forEachOn(
             BookieId bookie, BooleanSupplier wanted, BiFunction<LedgerId, LedgerMetadata, Promise<Void>> step) {
         return ledgers.forEachLedgerOn(

@@ -27,17 +27,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to repair a marked ledger: takes the lock, executes the steps of {@link RepairPlan} until one of them
- * ends the attempt, and releases the lock (R73). Every step is idempotent. A crash leaves the mark in place, and at
- * worst copies that no metadata refers to. Belongs to its loop.
+ * One attempt to repair a ledger that is marked as under-replicated. It takes the ledger's repair lock, executes the
+ * steps of {@link RepairPlan} until one of them ends the attempt, and releases the lock (R73).
+ *
+ * <p>Every step is idempotent. A crash leaves the mark in place, and at worst some copies that no metadata refers to.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class LedgerRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerRepair.class);
 
     /**
-     * What all repairs of one bookie share.
+     * The objects that all repairs on one bookie share.
      *
-     * @param onCopied receives the number of entries and of bytes after each copy
+     * @param onCopied receives the number of entries and of bytes after each fragment copy
      */
     record Context(
             ClientLoop client,
@@ -99,7 +102,7 @@ final class LedgerRepair {
     private static Promise<Void> release(Context context, RepairLocks.Lock lock) {
         return context.locks().release(lock, context.client().loop()).exceptionally(failure -> {
             if (!context.client().closed()) {
-                LOG.warn("ledger={} stays locked until the session ends: {}", lock.ledger(), failure.getMessage());
+                LOG.warn("ledger={} cannot release its repair lock, which stays until the metadata session ends: {}", lock.ledger(), failure.getMessage());
             }
             return null;
         });
@@ -124,7 +127,10 @@ final class LedgerRepair {
         });
     }
 
-    /** Reads the hints, and finds the cancelled drains. A bookie that has just started may not know its orders yet. */
+    /**
+     * Reads the ledger's hints, and finds the bookies whose drain was cancelled. That a bookie is writable does not
+     * prove the cancellation, because a bookie that has just started may not have read its operator commands yet.
+     */
     private static Promise<RepairPlan.Request> readRequest(Context context, RepairMark mark) {
         ClientLoop client = context.client();
         Loop loop = client.loop();
@@ -161,13 +167,17 @@ final class LedgerRepair {
         });
     }
 
-    /** @param current the ledger's metadata, or null if the ledger was deleted and needs no repair (R77) */
+    /**
+     * Plans and executes the next step.
+     *
+     * @param current the ledger's metadata, or null if the ledger was deleted and needs no repair (R77)
+     */
     private Promise<RepairOutcome> executeNext(@Nullable Versioned<LedgerMetadata> current) {
         if (current == null) {
             return loop.completed(new RepairOutcome.Done());
         }
         if (client.closed()) {
-            return loop.completed(new RepairOutcome.Blocked("the bookie that repairs it is stopping"));
+            return loop.completed(new RepairOutcome.Blocked("the bookie that runs the repair is stopping"));
         }
         RepairPlan.Step step = RepairPlan.next(
                 current.value(), request, fragments.progress(), fragments.bookies(), isWriterInactive(current));
@@ -185,7 +195,7 @@ final class LedgerRepair {
             return continueAfter(fragments.spread(current, spread));
         }
         if (step instanceof RepairPlan.TakeOver) {
-            LOG.info("ledger={} is taken over: it needs repair, and its writer is inactive", ledger);
+            LOG.info("ledger={} is being fenced and recovered: it needs repair, and its writer is inactive", ledger);
             return RecoveryRun.start(ledger, current, current.value().password(), client)
                     .thenCompose(recovered -> {
                         fragments.onClosed(current.value().lastFragment());
@@ -216,11 +226,14 @@ final class LedgerRepair {
                 && previous.lastEntry() >= lastEntry;
     }
 
-    /** Stores the reason for operators. The outcome does not depend on that write. */
+    /**
+     * Stores in the mark why the repair cannot finish, for operators. Completes with {@code outcome} even if that write
+     * fails.
+     */
     private Promise<RepairOutcome> keepMark(String reason, RepairOutcome outcome) {
         return context.marks().recordFailure(mark, reason, loop).handle((done, failure) -> {
             if (failure != null) {
-                LOG.debug("ledger={} the obstacle to its repair cannot be stored: {}", ledger, failure.getMessage());
+                LOG.debug("ledger={} cannot store the reason why its repair is blocked: {}", ledger, failure.getMessage());
             }
             return outcome;
         });

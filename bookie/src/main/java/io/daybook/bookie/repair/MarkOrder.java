@@ -20,20 +20,27 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Which of the marked ledgers come next: of all, those with the fewest copies left (R76). To know, it reads the record of each once, and keeps a few bits for it; again only after bookies have come or
- * gone, and then for a tenth of the time at most. Belongs to its loop.
+ * Chooses which marked ledgers to repair next: those with the fewest remaining copies (R76).
+ *
+ * <p>It reads the metadata of each marked ledger once, and caches the number of copies in a few bits per ledger. A
+ * large cache is rebuilt only after the bookie registry has changed, and rebuilding takes at most about a tenth of the
+ * time.
+ *
+ * <p>Thread safety: confined to its loop.
  */
 final class MarkOrder {
-    /** Ledgers that are chosen, and records that are read, at once. */
+    /** The maximum number of ledgers in a batch, and of concurrent metadata reads. */
     static final int AT_ONCE = 256;
 
-    private static final int PAUSE = 10; // times as long as reading all records took
+    // The cache is kept for at least this multiple of the time that it took to read the metadata.
+    private static final int PAUSE = 10;
 
     private final ClientLoop home;
     private final Loop loop;
     private final Entropy entropy;
     private final long salt;
-    private final SortedMap<Integer, LedgerSet> known = new TreeMap<>(); // by copies left
+    // The cache: the ledgers, grouped by their number of remaining copies.
+    private final SortedMap<Integer, LedgerSet> known = new TreeMap<>();
     private boolean outdated;
     private long freshUntilNanos;
 
@@ -45,15 +52,15 @@ final class MarkOrder {
         this.freshUntilNanos = loop.clock().nanos();
     }
 
-    /** Bookies have come or gone, so that ledgers may have more or fewer copies. */
+    /** Marks the cache as outdated, because a change of the bookie registry changes the number of available copies. */
     void onMembership() {
         outdated = true;
     }
 
-    /** The next ones of {@code due}, the most urgent first; all if they are few. */
+    /** Returns the next batch from {@code due}, with the most urgent ledger first. */
     Promise<List<LedgerId>> next(List<LedgerId> due) {
         long beganNanos = loop.clock().nanos();
-        // Few are read anew each time, since their records change, too.
+        // A small number of ledgers is read again every time, because their metadata can change too.
         if (due.size() <= AT_ONCE || outdated && beganNanos - freshUntilNanos >= 0) {
             known.clear();
             outdated = false;
@@ -86,7 +93,7 @@ final class MarkOrder {
         List<LedgerId> chosen = new ArrayList<>();
         for (List<LedgerId> equal : byCopies.values()) {
             int room = AT_ONCE - chosen.size();
-            // Not all from the beginning: other bookies look there, too.
+            // Starts at a random position, so that the bookies choose different ledgers.
             int from = equal.size() <= room ? 0 : (int) Long.remainderUnsigned(entropy.nextLong(), equal.size());
             List<LedgerId> some = new ArrayList<>();
             for (int i = 0; i < Math.min(room, equal.size()); i++) {
@@ -98,12 +105,12 @@ final class MarkOrder {
         return chosen;
     }
 
-    /** Among equally urgent ledgers each bookie has an order of its own, so that they seldom want the same lock. */
+    /** Returns a sort key that differs from bookie to bookie, so that they rarely compete for the same lock. */
     private long place(LedgerId ledger) {
         return (ledger.value() ^ salt) * 0x9E3779B97F4A7C15L;
     }
 
-    /** As found when its record was read, −1 if it was not: that comes first. */
+    /** Returns the cached number of remaining copies. Returns -1 if it is unknown, which sorts first. */
     private int copiesLeft(LedgerId ledger) {
         for (Map.Entry<Integer, LedgerSet> set : known.entrySet()) {
             if (set.getValue().contains(ledger.value())) {
@@ -113,7 +120,7 @@ final class MarkOrder {
         return -1;
     }
 
-    /** How many registered bookies should have the entry of the ledger that has the fewest. */
+    /** Returns the smallest number of registered bookies in any write set of the ledger. */
     private int copiesLeft(LedgerMetadata record) {
         Replication replication = record.replication();
         int fewest = replication.writeQuorum();

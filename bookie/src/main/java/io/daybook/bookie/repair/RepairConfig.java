@@ -6,30 +6,45 @@ import io.daybook.base.error.Check;
 import java.time.Duration;
 
 /**
- * How a bookie takes part in repairing ledgers that have lost copies: section {@code bookie.repair}.
+ * The configuration of auto-recovery, which re-replicates ledgers that have lost copies. It corresponds to the section
+ * {@code bookie.repair} of the configuration file.
  *
- * @param enabled whether it does
- * @param lostAfter how long a bookie may be away before its copies are made anew elsewhere. A cluster keeps what its first auditor was given
- * @param copyRate most bytes that this bookie copies in a second
- * @param spread whether, as auditor, it has copies moved that stand in one zone or rack although there are others. What was copied away stays on the old bookie's disk until
- *     the ledger is deleted
+ * @param enabled whether this bookie repairs ledgers and can be elected as the auditor
+ * @param lostAfter how long a bookie may be down before its ledgers are re-replicated. The first auditor stores its
+ *     value in the cluster's metadata, and the stored value applies from then on.
+ * @param copyRate the maximum number of bytes that this bookie copies per second
+ * @param spread whether this bookie, as the auditor, has copies moved that share a zone or rack although others are
+ *     available. The old bookie drops a moved copy during garbage collection.
  */
 public record RepairConfig(boolean enabled, Duration lostAfter, DataSize copyRate, boolean spread) {
 
-    /** Five minutes: a machine that only starts again is back by then, and two copies seldom get lost within them. */
+    /**
+     * The default is long enough for a machine to reboot, and short enough that a second copy is rarely lost in that
+     * time.
+     */
     private static final Duration LOST_AFTER = Duration.ofMinutes(5);
 
-    /** As long as a bookie may be away at most before it counts as lost. */
+    /** The maximum value of {@link #lostAfter}. */
     public static final Duration LOST_AFTER_MAX = Duration.ofDays(30);
 
+    /**
+     * The default: repair is enabled, a bookie is lost after 5 minutes, the copy rate is 32 MiB/s, and copies are not
+     * spread.
+     */
     public static final RepairConfig DEFAULT = new RepairConfig(true, LOST_AFTER, DataSize.mebibytes(32), false);
 
+    /**
+     * Validates the values.
+     *
+     * @throws IllegalArgumentException if {@code lostAfter} is negative or longer than 30 days, or {@code copyRate} is
+     *     not positive
+     */
     public RepairConfig {
         Check.argument(
                 !lostAfter.isNegative() && lostAfter.compareTo(LOST_AFTER_MAX) <= 0,
                 "lost-after is %s but must be between 0 and 30 days",
                 lostAfter);
-        Check.argument(copyRate.bytes() > 0, "copy-rate is %s but must be more than 0", copyRate);
+        Check.argument(copyRate.bytes() > 0, "copy-rate is %s but must be greater than 0", copyRate);
     }
 
     /**
@@ -42,17 +57,22 @@ public record RepairConfig(boolean enabled, Duration lostAfter, DataSize copyRat
         this(enabled, lostAfter, copyRate, DEFAULT.spread);
     }
 
-    /** Reads the section; problems are recorded there. */
+    /**
+     * Reads the configuration from a section of the configuration file.
+     *
+     * @param section the section {@code bookie.repair}, which also collects the problems with invalid values
+     * @return the configuration, with defaults for the settings that are absent
+     */
     public static RepairConfig from(ConfigSection section) {
         return new RepairConfig(
-                section.bool("enabled", DEFAULT.enabled), // off where others repair, such as stock daemons
+                section.bool("enabled", DEFAULT.enabled),
                 section.duration("lost-after", LOST_AFTER, Duration.ZERO, LOST_AFTER_MAX),
                 section.size(
-                        "copy-rate", // a part of what the network carries
+                        "copy-rate",
                         DEFAULT.copyRate,
                         DataSize.kibibytes(64),
                         DataSize.gibibytes(16)),
-                section.bool("spread", DEFAULT.spread)); // on once bookies have got labels
+                section.bool("spread", DEFAULT.spread));
     }
 
     /** Returns a builder that starts from {@link #DEFAULT}. */

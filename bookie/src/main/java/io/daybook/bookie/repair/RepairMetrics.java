@@ -4,7 +4,7 @@ import io.daybook.base.metrics.Counter;
 import io.daybook.base.metrics.Gauge;
 import io.daybook.base.metrics.Metrics;
 
-/** What a bookie's part in repairs measures. Written by the loop that repairs. */
+/** The metrics of auto-recovery on one bookie. Only the loop of {@link AutoRecovery} updates them. */
 final class RepairMetrics {
     final Gauge marked;
     final Gauge downBookies;

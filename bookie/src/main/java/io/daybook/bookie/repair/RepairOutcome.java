@@ -13,12 +13,14 @@ sealed interface RepairOutcome {
     record Busy() implements RepairOutcome {}
 
     /**
-     * The remaining work needs the writer to seal the open fragment. The next attempt receives this value.
+     * The remaining work has to wait until the writer seals the open fragment. This value is passed to the next
+     * attempt.
      *
      * @param markVersion the version of the mark that this attempt worked on
      * @param metadataVersion the version of the ledger's metadata
-     * @param lastEntry the highest entry on any bookie; suspect bookies have been refilled up to it
-     * @param inGracePeriod whether the next attempt takes the ledger over if neither metadata nor entries have changed
+     * @param lastEntry the highest entry on any bookie; bookies that may have lost entries have been refilled up to it
+     * @param inGracePeriod whether the next attempt fences and recovers the ledger if neither metadata nor entries have
+     *     changed
      */
     record Open(int markVersion, int metadataVersion, long lastEntry, boolean inGracePeriod) implements RepairOutcome {}
 

@@ -20,12 +20,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the next step in the repair of one marked ledger. It does no I/O and changes none of its arguments;
- * {@link LedgerRepair} executes the step and calls it again.
+ * Decides the next step in the repair of one marked ledger. It does no I/O and changes none of its arguments.
+ * {@link LedgerRepair} executes the step and then asks for the next one.
  *
- * <p>Sealed fragments come first, in order. In each of them lost bookies are replaced, then incomplete bookies are
- * refilled, then copies are spread. The ensemble of an open fragment belongs to the writer (R70). The writer is fenced
- * only if a bookie is lost, a replacement exists, and the writer has shown no activity for a grace period (R72).
+ * <p>Sealed fragments come first, in order. In each of them, lost bookies are replaced, then incomplete bookies are
+ * refilled with the entries that they lack, and then the copies are spread over more failure domains.
+ *
+ * <p>Only the writer may change the ensemble of an open fragment (R70). If a bookie of that fragment is lost, the
+ * writer is fenced, provided that a replacement exists and the writer has shown no activity for a grace period (R72).
  */
 final class RepairPlan {
     /** The state of the cluster's bookies. */
@@ -40,9 +42,10 @@ final class RepairPlan {
     }
 
     /**
-     * Why the ledger needs repair.
+     * The reasons why the ledger needs repair.
      *
-     * @param missing the bookies in the mark, with their reasons. BookKeeper gives no reasons and may name no bookies.
+     * @param missing the bookies in the mark, with their reasons. A mark by BookKeeper has no reasons, and may list no
+     *     bookies.
      * @param staying bookies that are marked as leaving, but whose drain was cancelled
      */
     record Request(Map<BookieId, Set<RepairReason>> missing, List<RepairHint> hints, Set<BookieId> staying) {}
@@ -126,13 +129,16 @@ final class RepairPlan {
         return new RepairPlan(metadata, request, progress, bookies).next(writerInactive);
     }
 
-    /** Returns whether the mark names {@code bookie} for {@code reason}, or is too unspecific to rule that out. */
+    /**
+     * Returns whether the mark lists {@code bookie} for {@code reason}. A mark without bookies matches every bookie,
+     * and a bookie without reasons matches every reason.
+     */
     static boolean isMarked(Request request, BookieId bookie, RepairReason reason) {
         Set<RepairReason> reasons = request.missing().get(bookie);
         return reasons == null ? request.missing().isEmpty() : reasons.isEmpty() || reasons.contains(reason);
     }
 
-    /** Returns whether the mark names {@code bookie} for exactly this reason, among others. */
+    /** Returns whether the mark explicitly lists {@code reason} for {@code bookie}. */
     static boolean hasReason(Request request, BookieId bookie, RepairReason reason) {
         return request.missing().getOrDefault(bookie, Set.of()).contains(reason);
     }
@@ -147,7 +153,8 @@ final class RepairPlan {
         for (int i = 0; i < fragments.size(); i++) {
             Fragment fragment = fragments.get(i);
             if (isSealed(i) && !progress.obstacles().containsKey(fragment.firstEntry())) {
-                // All entries before the next fragment were confirmed, whatever the bookies know (R71).
+                // All entries before the next fragment were acknowledged, regardless of the LAC that the bookies know
+                // (R71).
                 long lastEntry =
                         i + 1 < fragments.size() ? fragments.get(i + 1).firstEntry() - 1 : metadata.lastEntry();
                 Step step = forSealed(fragment, lastEntry);
@@ -211,8 +218,9 @@ final class RepairPlan {
         if (!lost.isEmpty()) {
             Choice choice = chooseReplacements(fragment, lost, new TreeMap<>());
             if (!choice.complete()) {
-                // The writer continues without the bookie. After a takeover it could not create another ledger.
-                obstacles.add("no bookie can take its writer's entries: " + choice.explained());
+                // The writer continues without the lost bookie. If it were fenced, it would find too few bookies for a
+                // new ledger.
+                obstacles.add("no bookie can replace the lost one in the open fragment: " + choice.explained());
                 return null;
             }
             return writerInactive
@@ -274,7 +282,10 @@ final class RepairPlan {
                 && !request.staying().contains(bookie);
     }
 
-    /** A bookie that was marked as gone and has returned may have missed entries, or lost them. */
+    /**
+     * Returns whether the bookie needs a refill. A bookie that was marked as gone and has returned may have missed or
+     * lost entries.
+     */
     private boolean mayLackEntries(BookieId bookie) {
         return isMarked(request, bookie, RepairReason.GONE)
                 || isMarked(request, bookie, RepairReason.INCOMPLETE)

@@ -1,11 +1,11 @@
 package io.daybook.bookie.repair;
 
 /**
- * What a bookie has repaired since it started.
+ * The repair work that a bookie has done since it started.
  *
- * @param ledgers that have all their copies again
- * @param entries copied
- * @param bytes copied
+ * @param ledgers the number of ledgers whose repair is complete
+ * @param entries the number of entries copied
+ * @param bytes the number of bytes copied
  */
 public record RepairProgress(long ledgers, long entries, long bytes) {
     static final RepairProgress NONE = new RepairProgress(0, 0, 0);

@@ -17,13 +17,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a cluster's repairs, Daybook's and BookKeeper's. The absence of marks does not prove that all copies
- * exist; see {@link CopyRisks}.
+ * The state of auto-recovery in a cluster, whether Daybook or BookKeeper runs it. The absence of marks does not prove
+ * that all copies exist; see {@link CopyRisks}.
  *
  * @param on whether repair is switched on
- * @param auditor the bookie that marks ledgers, or null if there is none
- * @param marked the number of marked ledgers
- * @param marks the first of those marks
+ * @param auditor the bookie that is elected as the auditor, or null if there is none
+ * @param marked the number of ledgers that are marked as under-replicated
+ * @param marks the marks of the first of those ledgers
  */
 public record RepairStatus(boolean on, @Nullable BookieId auditor, int marked, List<RepairMark> marks) {
     private static final int PARALLELISM = 64;
@@ -43,7 +43,7 @@ public record RepairStatus(boolean on, @Nullable BookieId auditor, int marked, L
                                         .thenApply(first -> new RepairStatus(on, auditor, all.size(), first)))));
     }
 
-    /** Leaves out the ledgers that have been repaired meanwhile. */
+    /** Reads the marks of {@code ledgers}, and omits the ledgers that have been repaired meanwhile. */
     private static Promise<List<RepairMark>> read(RepairMarks marks, List<LedgerId> ledgers, Loop loop) {
         return Async.<LedgerId, @Nullable RepairMark>map(loop, ledgers, PARALLELISM, ledger -> marks.read(ledger, loop))
                 .thenApply(found -> found.stream().filter(Objects::nonNull).toList());

@@ -3,13 +3,18 @@ package io.daybook.bookie.repair;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Why ledgers cannot be repaired, as far as it was logged: thousands may wait for the same reason, and one line is enough. Belongs to a loop. */
+/**
+ * Remembers which reasons for blocked repairs have been logged. Thousands of ledgers may be blocked for the same
+ * reason, and one log line is enough.
+ *
+ * <p>Thread safety: confined to one loop.
+ */
 final class ToldReasons {
     static final int MAX = 100;
 
     private final Set<String> told = new TreeSet<>();
 
-    /** Whether {@code reason} is to be logged. */
+    /** Records {@code reason}, and returns true if it has not been logged yet. */
     boolean isNew(String reason) {
         if (told.size() == MAX) {
             told.clear();
@@ -17,7 +22,7 @@ final class ToldReasons {
         return told.add(reason);
     }
 
-    /** What is found from now on is news. */
+    /** Forgets all reasons, so that each is logged again the next time it occurs. */
     void forget() {
         told.clear();
     }

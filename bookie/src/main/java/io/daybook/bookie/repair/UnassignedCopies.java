@@ -22,10 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copies on bookies that restored metadata does not list for their ledger. They are the last copies if the restore
- * has undone a move and the old bookies have deleted theirs.
+ * Finds and reassigns unassigned copies after the metadata was restored from a backup. A copy is unassigned if its
+ * bookie is not listed in the ledger's restored metadata. It can be the last copy: the restore may have undone a move
+ * after which the old bookies deleted theirs.
  *
- * <p>Thread safety: all methods may be called from any thread. Promises complete on the loop of the access.
+ * <p>Thread safety: all methods may be called from any thread. Promises complete on the loop of the
+ * {@link RepairAccess}.
  */
 public final class UnassignedCopies {
     private static final Logger LOG = LoggerFactory.getLogger(UnassignedCopies.class);
@@ -39,8 +41,8 @@ public final class UnassignedCopies {
     }
 
     /**
-     * Returns, by ledger, the bookies that may have an unassigned copy. A report that is incomplete or truncated counts
-     * for every ledger that it does not rule out.
+     * Returns, for each ledger, the bookies that may hold an unassigned copy. A bookie whose report is incomplete or
+     * truncated is included for every ledger that the report does not rule out.
      */
     public Promise<SortedMap<LedgerId, List<BookieId>>> holders(List<RestoreReport> reports) {
         return Async.on(loop, () -> client.metadata().list(loop)).thenApply(ledgers -> {
@@ -67,8 +69,8 @@ public final class UnassignedCopies {
     }
 
     /**
-     * Puts {@code holders} in the place of bookies that lack entries, in each sealed fragment where a holder returns all
-     * entries of that place intact. Copies no data.
+     * Replaces bookies that lack entries with {@code holders} in the ledger's metadata. In each sealed fragment, a
+     * holder takes over a slot if it returns all entries of that slot intact. No data is copied.
      *
      * @return a promise of whether the metadata was changed
      */

@@ -26,9 +26,11 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the copies on a ledger's own bookies with those on bookies that its metadata does not list. Unlike {@link
- * CopySearch}, it includes entries that are noted as lost, because repair does not know of these bookies. Used once;
- * belongs to its loop.
+ * Compares the copies on a ledger's own bookies with the copies on <em>holders</em>: bookies that store entries of the
+ * ledger although its metadata does not list them. Unlike {@link CopySearch}, it includes entries that are recorded as
+ * lost, because repair did not know of the holders when it recorded the loss.
+ *
+ * <p>Thread safety: an instance is used once, and is confined to its loop.
  */
 final class UnassignedSearch {
     private final ClientLoop client;
@@ -53,7 +55,7 @@ final class UnassignedSearch {
         this.holders = new ArrayList<>(holders);
     }
 
-    /** Returns the entries that would be lost, or may be lost, with the holders' copies. */
+    /** Returns the entries that would be lost, or might be lost, if the holders deleted their copies. */
     Promise<List<OnlyCopies>> lastCopies() {
         return askHolders().thenCompose(asked -> {
             if (holders.isEmpty()) {
@@ -67,7 +69,9 @@ final class UnassignedSearch {
         });
     }
 
-    /** Returns the metadata with holders in the place of bookies that lack entries, or null if no holder fits. */
+    /**
+     * Returns metadata in which holders replace the bookies that lack entries, or null if no holder can replace one.
+     */
     Promise<@Nullable LedgerMetadata> reassigned() {
         List<Fragment> fragments = new ArrayList<>(metadata.fragments());
         return askHolders()
@@ -82,7 +86,7 @@ final class UnassignedSearch {
                         : withoutFoundEntries(metadata.withFragments(fragments)));
     }
 
-    /** Finds the holders' last entry, and drops those that certainly have nothing. */
+    /** Finds the highest entry on any holder, and removes the holders that certainly have no entries. */
     private Promise<Void> askHolders() {
         return Async.forEach(
                 loop,
@@ -176,7 +180,10 @@ final class UnassignedSearch {
                         : firstWithAll(bookies.subList(1, bookies.size()), span, slot));
     }
 
-    /** Removes the entries that the bookies of {@code next} return from those that are noted as lost. */
+    /**
+     * Updates the entries that are recorded as lost in {@code next}: an entry that one of its bookies returns is no
+     * longer lost.
+     */
     private Promise<@Nullable LedgerMetadata> withoutFoundEntries(LedgerMetadata next) {
         EntryRanges stillLost = new EntryRanges(1);
         LongPredicate noted = DamagedEntries.lostIn(next);

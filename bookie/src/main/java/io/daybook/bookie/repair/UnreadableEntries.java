@@ -11,20 +11,30 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Entries of a fragment that no bookie delivers, although a lost one may have them. The fragment is split around them: they keep their bookies, and all others are on new ones (R75). When there are
- * many, the first few are split off, and everything from the last of these on stays as it is until the next attempt. Belongs to a loop.
+ * Collects the entries of a fragment that no available bookie can return, although a lost bookie may still have them.
+ *
+ * <p>The repair splits the fragment around these entries: they keep the old ensemble, and all other entries get the new
+ * bookies (R75). If there are many unreadable ranges, only the first few are split off. Everything from the last of
+ * those ranges onwards keeps the old ensemble until the next attempt.
+ *
+ * <p>Thread safety: confined to one loop.
  */
 final class UnreadableEntries {
-    /** Of a ledger's record; one with as many is not split. */
+    /** Splitting never increases the number of fragments of a ledger beyond this limit. */
     static final int FRAGMENTS_MAX = 64;
 
-    private static final int RUNS_MAX = 8; // split off at once
-    private static final int ENTRIES_MAX = 1_000; // it is the bookie that cannot be read, not some entries
-    private static final int WORTHWHILE = 1_000; // entries, if more are left as they are
+    // The maximum number of ranges that one attempt splits off.
+    private static final int RUNS_MAX = 8;
+    // The copy stops at this many unreadable entries, because a whole bookie is then probably unreadable.
+    private static final int ENTRIES_MAX = 1_000;
+    // If the rest of the fragment keeps the old ensemble, a split is made only after at least this many entries.
+    private static final int WORTHWHILE = 1_000;
 
     private final Replication replication;
     private final int runsMax;
-    private final EntryRanges runs; // what one bookie lacks in a row is up to an ensemble's size apart
+    // Entries are striped, so consecutive entries of one bookie can be up to an ensemble size apart. They form one
+    // range.
+    private final EntryRanges runs;
     private int count;
     private String why = "";
     private boolean cut;
@@ -35,23 +45,25 @@ final class UnreadableEntries {
         this.runs = new EntryRanges(replication.ensemble());
     }
 
-    /** For a fragment that may be split, one of those in {@code record}. */
+    /** Creates a collector for a fragment of {@code metadata} that may be split around unreadable entries. */
     static UnreadableEntries splitting(LedgerMetadata record) {
         int room = (FRAGMENTS_MAX - record.fragments().size()) / 2;
         return new UnreadableEntries(record.replication(), Math.min(RUNS_MAX, room));
     }
 
-    /** For a fragment that keeps its bookies anyway. */
+    /**
+     * Creates a collector for a fragment whose ensemble does not change, so that unreadable entries are only skipped.
+     */
     static UnreadableEntries skipping(LedgerMetadata record) {
         return new UnreadableEntries(record.replication(), ENTRIES_MAX);
     }
 
-    /** For a fragment of which all is copied or nothing. */
+    /** Creates a collector for a fragment that must be copied completely or not at all. */
     static UnreadableEntries refusing(LedgerMetadata record) {
         return new UnreadableEntries(record.replication(), 0);
     }
 
-    /** Whether one is enough to leave the fragment as it is. */
+    /** Returns whether a single unreadable entry must stop the copy and leave the fragment unchanged. */
     boolean refused() {
         return runsMax <= 0;
     }
@@ -66,32 +78,41 @@ final class UnreadableEntries {
         why = reason;
     }
 
-    /** Whether there are so many that nothing after them is to be copied now; of the entries before {@code known} it is certain whether they can be read. */
+    /**
+     * Returns whether so many entries are unreadable that this attempt should copy no further entries.
+     *
+     * @param known the lowest entry id whose outcome is still unknown
+     */
     boolean tooMany(long known) {
         return count >= ENTRIES_MAX
                 || count > 0 && runs.lastByFirst().headMap(known).size() >= runsMax;
     }
 
-    /** The entries after the last of these were not looked at. */
+    /** Records that the copy stopped early, so the entries after the last unreadable one were not all checked. */
     void cut() {
         cut = true;
     }
 
-    /** For people; there must be some. */
+    /** Describes the unreadable entries for an operator. There must be at least one. */
     String words() {
         return "%s %s%s cannot be read: %s"
                 .formatted(count == 1 ? "entry" : "entries", runs, cut ? " and maybe later ones" : "", why);
     }
 
     /**
-     * What becomes of a fragment.
+     * The result of splitting a fragment.
      *
-     * @param pieces in its place
-     * @param waiting those with entries that cannot be read
+     * @param pieces the fragments that replace it
+     * @param waiting those of the pieces that contain unreadable entries
      */
     record Split(List<Fragment> pieces, List<Fragment> waiting) {}
 
-    /** Puts {@code replacements}, bookies by slot, into {@code fragment}, up to its entry {@code last}, where everything was copied. */
+    /**
+     * Splits {@code fragment} around the unreadable entries, and puts the new bookies into the pieces that were copied.
+     *
+     * @param last the last entry of the fragment
+     * @param replacements the new bookie for each replaced slot
+     */
     Split split(Fragment fragment, long last, SortedMap<Integer, BookieId> replacements) {
         List<Fragment> pieces = new ArrayList<>();
         List<Fragment> waiting = new ArrayList<>();
@@ -112,7 +133,7 @@ final class UnreadableEntries {
         return new Split(pieces, waiting);
     }
 
-    /** The ranges that keep their bookies. */
+    /** Returns the ranges that keep the old ensemble, as a map from first to last entry. */
     private SortedMap<Long, Long> kept(Fragment fragment, long last, SortedMap<Integer, BookieId> replacements) {
         SortedMap<Long, Long> kept = new TreeMap<>();
         for (Map.Entry<Long, Long> run : runs.lastByFirst().entrySet()) {

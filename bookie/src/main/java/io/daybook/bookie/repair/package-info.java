@@ -1,13 +1,14 @@
 /**
- * Auto-recovery: restores lost copies from the remaining ones, without an operator.
+ * Auto-recovery: re-replicates ledgers that have lost copies, without an operator.
  *
- * <p>{@link io.daybook.bookie.repair.AutoRecovery} runs in each bookie. The elected {@code Auditor} marks the ledgers that
- * lack copies. Every bookie's {@code Replicator} takes marked ledgers in {@code MarkOrder}, and runs a
- * {@code LedgerRepair} for each. {@code RepairPlan} decides its steps, and {@code FragmentRepair} executes those that copy
- * entries. {@link io.daybook.bookie.repair.CopyAudit} checks copies for operators.
+ * <p>{@link io.daybook.bookie.repair.AutoRecovery} runs in each bookie. The elected {@code Auditor} stores a
+ * <em>mark</em> in the metadata for each under-replicated ledger. Every bookie's {@code Replicator} takes marked
+ * ledgers in the order that {@code MarkOrder} chooses, and runs a {@code LedgerRepair} for each. {@code RepairPlan}
+ * decides the steps of a repair, and {@code FragmentRepair} executes those that copy entries.
+ * {@link io.daybook.bookie.repair.CopyAudit} checks copies for operators.
  *
- * <p>All of it belongs to one loop. It accesses bookies, including its own, as a ledger client does. Writers and readers
- * need nothing from this package. Formats: docs/formats/metadata.md, section 10.
+ * <p>All classes are confined to one loop. They access bookies, including the local one, as a ledger client does.
+ * Writers and readers do not depend on this package. The formats are described in docs/formats/metadata.md, section 10.
  */
 @NullMarked
 package io.daybook.bookie.repair;

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Bookies that the configuration gives no name. */
+/** Tests how a bookie without a configured id finds or generates its id. */
 final class IdentityLookupTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final Layout LAYOUT = new Layout(Path.of("/journal"), Path.of("/data"));
@@ -59,7 +59,8 @@ final class IdentityLookupTest {
                     continue;
                 }
                 if (first.isDone()) {
-                    break; // every step has been the last one
+                    // The start completed before the crash, so a crash after each step has been tested.
+                    break;
                 }
                 node.disk().nextCrash(outcome);
                 node.crash();
@@ -95,7 +96,8 @@ final class IdentityLookupTest {
 
     @Test
     void aBookieKeepsTheNameThatItsDirectoriesHaveWhereverItListens() {
-        BookieId old = new BookieId("m1:3181"); // as earlier versions named it
+        // Older versions used the address as the id.
+        BookieId old = new BookieId("m1:3181");
         world.await(configured(old, node));
         note(old, "m1", 3181);
 
@@ -110,7 +112,8 @@ final class IdentityLookupTest {
             freshWorld(34);
             world.await(configured(name, node));
             if (name.equals(FIRST)) {
-                note(name, "m1", 3181); // an address as a name needs no note
+                // An id that is an address needs no entry in the address registry.
+                note(name, "m1", 3181);
             }
             loseDisks();
 
@@ -146,7 +149,7 @@ final class IdentityLookupTest {
         assertThat(world.await(Identity.find(LAYOUT, places(node, "m1", 3181)))).isEqualTo(FIRST);
     }
 
-    // ---- what the tests are made of
+    // Test helpers.
 
     private void freshWorld(long seed) {
         world = new SimWorld(seed);

@@ -73,12 +73,15 @@ final class IdentityTest {
         assertThat(start(BOOKIE, one)).isEqualTo(new Identity(BOOKIE, 1, false, one));
     }
 
-    /** A start after a crash of the first one. */
+    /** Starts the bookie again after its first start has crashed. */
     private interface Restart {
         Identity of(BookieId bookie, Layout layout);
     }
 
-    /** RG-35: A bookie that crashed during its very first start could never start again. The mistake: a start wants all of what makes a bookie, or nothing. */
+    /**
+     * RG-35: a bookie that crashes during its very first start must be able to start again. The bug that this guards
+     * against is a start that requires either a complete identity or none at all.
+     */
     @Test
     void rg35ACrashAtAnyStepOfTheFirstStartIsMadeGoodByTheNext() {
         Lesson.of(this::crashesAtEveryStepOfTheFirstStart)
@@ -108,7 +111,8 @@ final class IdentityTest {
                     done++;
                 }
                 if (first.isDone()) {
-                    break; // every step has been the last one
+                    // The start completed before the crash, so a crash after each step has been tested.
+                    break;
                 }
                 node.disk().nextCrash(outcome);
                 node.crash();
@@ -151,7 +155,10 @@ final class IdentityTest {
         assertRefused(BOOKIE, LAYOUT, "/data has no cookie", "mount the disk");
     }
 
-    /** RG-34: A bookie with an empty disk under an old name was counted as a replica. The switch: the operator says that the loss is accepted; then the bookie starts, but as another incarnation. */
+    /**
+     * RG-34: a bookie that has an empty disk and its old id must not count as a replica. It starts only if the operator
+     * accepts the loss, and then with a new incarnation.
+     */
     @Test
     void rg34ABookieWithAnEmptyDiskUnderItsOldNameDoesNotStart() {
         Lesson.<Boolean>of(accepted -> {
@@ -227,8 +234,8 @@ final class IdentityTest {
 
         assertThat(start(BOOKIE, new Layout(journal, two, List.of(one))).directories())
                 .isEqualTo(first);
-        assertRefused(BOOKIE, new Layout(one, journal, List.of(two)), "/one", "does not hold its journal");
-        assertRefused(BOOKIE, new Layout(journal, one), "is not all there was", "entries in [/one, /two]");
+        assertRefused(BOOKIE, new Layout(one, journal, List.of(two)), "/one", "does not contain its journal");
+        assertRefused(BOOKIE, new Layout(journal, one), "are fewer than the bookie had", "entries in [/one, /two]");
     }
 
     @Test
@@ -250,7 +257,7 @@ final class IdentityTest {
             write(Layout.identity(copy.journal()), journal);
             write(Layout.identity(copy.data()), data);
 
-            assertRefused(BOOKIE, copy, "perhaps an old copy", "generation 1", "generation 2");
+            assertRefused(BOOKIE, copy, "may be an old copy", "generation 1", "generation 2");
             Layout right = new Layout(Path.of("/new/journal"), Path.of("/new/data"));
             assertThat(start(BOOKIE, right)).isEqualTo(new Identity(BOOKIE, 1, false, right));
         }
@@ -302,14 +309,14 @@ final class IdentityTest {
         assertRefused(BOOKIE, LAYOUT, "cookie of bookie b1:3181 was removed");
 
         world.await(node.metaStore().delete(BookieIdentity.path(cluster, BOOKIE), 1, loop()));
-        assertRefused(BOOKIE, LAYOUT, "directory /journal belongs to bookie b1:3181", "knows no bookie b1:3181");
+        assertRefused(BOOKIE, LAYOUT, "directory /journal belongs to bookie b1:3181", "has no bookie b1:3181");
     }
 
     @Test
     void refusesToMakeABookieOfADirectoryThatIsNotEmpty() {
         write(Path.of("/data/holiday.jpg"), new byte[] {1});
 
-        assertRefused(BOOKIE, LAYOUT, "/data is not empty, it holds 'holiday.jpg'");
+        assertRefused(BOOKIE, LAYOUT, "/data is not empty, it contains 'holiday.jpg'");
         assertThat(world.metadata().node("/ledgers/cookies"))
                 .as("nothing half-made")
                 .isNull();
@@ -320,7 +327,7 @@ final class IdentityTest {
         Cookie stock = new Cookie(BOOKIE, List.of("/journal"), List.of("/data"), cluster.instanceId(), null);
         world.await(new CookieStore(node.metaStore(), cluster).create(stock, loop()));
 
-        assertRefused(BOOKIE, LAYOUT, "BookKeeper itself");
+        assertRefused(BOOKIE, LAYOUT, "is an Apache BookKeeper bookie");
     }
 
     @Test
@@ -340,7 +347,8 @@ final class IdentityTest {
             SimNode twin = world.node("b1-twin");
 
             Promise<Identity> first = establish(BOOKIE, LAYOUT);
-            int lead = seed; // steps that the first one is ahead
+            // The number of steps that the first process is ahead of the second.
+            int lead = seed;
             while (lead-- > 0 && world.step()) {
                 continue;
             }
@@ -359,7 +367,7 @@ final class IdentityTest {
         }
     }
 
-    // ---- what the tests are made of
+    // Test helpers.
 
     private void freshWorld(long seed) {
         world = new SimWorld(seed);
@@ -367,11 +375,11 @@ final class IdentityTest {
         cluster = newCluster();
     }
 
-    /** The bookie was made anew since {@code old} was copied. */
+    /** Sets up a bookie that was created again after the identity file {@code old} was copied. */
     private void freshWorldKeepingDisk(byte[] old) {
         freshWorld(9);
         start(BOOKIE, LAYOUT);
-        // same cluster id in the copy, another directory id
+        // The copy gets the current cluster id, but has a different directory id.
         BookieIdentity now = stored(BOOKIE);
         BookieIdentity copy = BookieIdentity.decode(old);
         BookieIdentity stale =

@@ -96,7 +96,8 @@ final class RegistrationTest {
     @Test
     void isBackSoonThoughTheMetadataStoreComesAndGoes() {
         world.await(register(node, 1));
-        world.metadata().sessionTimeout(Duration.ofMinutes(5)); // servers that restart count anew
+        // ZooKeeper servers restart the timeout of every session when they restart.
+        world.metadata().sessionTimeout(Duration.ofMinutes(5));
         node.kill();
         node.restart();
 
@@ -115,7 +116,8 @@ final class RegistrationTest {
     void knowsANodeOfItsOwnEarlierSession() {
         world.await(register(node, 1));
         long before = owner(false);
-        world.metadata().sessionTimeout(Duration.ofMinutes(5)); // servers that restart count anew
+        // ZooKeeper servers restart the timeout of every session when they restart.
+        world.metadata().sessionTimeout(Duration.ofMinutes(5));
         SimNode renewed = world.node("the same process, in its next session");
 
         long began = world.now();
@@ -296,7 +298,7 @@ final class RegistrationTest {
         registry.close();
     }
 
-    // ---- what the tests are made of
+    // Test helpers.
 
     private Promise<Registration> register(SimNode where, int boot) {
         return register(where.metaStore(), where, boot);

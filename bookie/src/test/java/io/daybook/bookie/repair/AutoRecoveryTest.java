@@ -48,7 +48,8 @@ final class AutoRecoveryTest {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(4));
                 RepairBench bench = new RepairBench(cluster.uri())) {
             LedgerId ledger = bench.sealed(Replication.DEFAULT, 7);
-            bench.pretend(ledger); // that another bookie has copies
+            // The metadata now lists a bookie that has no copies.
+            bench.pretend(ledger);
             CopyAudit audit = new CopyAudit(bench.access());
             assertThat(Awaiting.real(audit.of(ledger)).missing()).hasSize(1);
 
@@ -79,11 +80,13 @@ final class AutoRecoveryTest {
             assertThat(bench.record(ledger).lastFragment().bookies()).contains(expected);
             assertThat(recovery.progress().entries()).isEqualTo(7);
 
-            Awaiting.real(orders.update(expected, before -> before.withMaintenance(1), bench.loop())); // it is over
+            // Ends the maintenance window.
+            Awaiting.real(orders.update(expected, before -> before.withMaintenance(1), bench.loop()));
             RepairSettings power = new RepairSettings(
                     bench.access().store(), bench.access().store().cluster());
             Awaiting.real(power.setEnabled(false, bench.loop()));
-            Awaiting.real(power.setEnabled(true, bench.loop())); // so that the auditor looks now
+            // Writing the switch triggers a round of the auditor.
+            Awaiting.real(power.setEnabled(true, bench.loop()));
             bench.untilWhole(List.of(ledger), expected);
         }
     }

@@ -21,14 +21,16 @@ class CopyPaceTest {
     void copiesMoreAtOnceAsLongAsNoneWaits() {
         copyFor(DataSize.gibibytes(1), 1_000, Duration.ofSeconds(5));
 
-        assertThat(perSecond()).isGreaterThan(100_000); // one by one it would be a thousand
+        // Copying one entry at a time would reach only 1,000 per second.
+        assertThat(perSecond()).isGreaterThan(100_000);
     }
 
     @Test
     void leavesRoomWhereOneCopyWaitsForTheOther() {
         copyFor(DataSize.gibibytes(1), 1, Duration.ofSeconds(5));
 
-        assertThat(open).isBetween(2, 10); // and what takes them is always busy
+        // The window stays small, but the single server is never idle.
+        assertThat(open).isBetween(2, 10);
         assertThat(perSecond()).isGreaterThan(900);
     }
 
@@ -39,7 +41,7 @@ class CopyPaceTest {
         assertThat(perSecond()).isBetween(1_000L, 1_050L);
     }
 
-    /** Copies entries, each of which takes a millisecond of one of so many servers. */
+    /** Simulates copying for {@code time}. Each entry occupies one of the {@code servers} for a millisecond. */
     private void copyFor(DataSize rate, int servers, Duration time) {
         CopyPace pace = new CopyPace(rate, loop);
         long[] freeNanos = new long[servers];

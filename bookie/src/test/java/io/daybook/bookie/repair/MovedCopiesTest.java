@@ -28,7 +28,8 @@ final class MovedCopiesTest {
             bench.untilWhole(List.of(moved), away);
 
             cluster.restart(cluster.numberOf(away));
-            LedgerId other = bench.sealed(new Replication(4, 4, 4), 7); // one that it keeps
+            // This ledger is on all bookies and cannot be moved, so the bookie keeps it.
+            LedgerId other = bench.sealed(new Replication(4, 4, 4), 7);
 
             bench.until(() -> bench.knows(away, moved).thenApply(known -> !known));
             assertThat(bench.copies(moved)).isEqualTo(21);

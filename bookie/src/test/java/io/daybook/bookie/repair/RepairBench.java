@@ -45,12 +45,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** What tests of repair need beside a cluster: ledgers, recoveries, and a look at each copy. */
+/** A fixture for repair tests on a real cluster. It writes ledgers, runs auto-recovery, and reads individual copies. */
 public final class RepairBench implements AutoCloseable {
     private static final Duration SESSION = Duration.ofSeconds(10);
     private static final RepairConfig AT_ONCE = new RepairConfig(true, Duration.ZERO, DataSize.gibibytes(1), false);
 
-    /** Bookies that leave repairs to those of this bench, or to stock ones. */
+    /**
+     * Returns options for bookies without their own auto-recovery, so that only this fixture or BookKeeper repairs
+     * ledgers.
+     */
     public static EmbeddedBookies.Options idle(int bookies) {
         RepairConfig off = new RepairConfig(false, Duration.ZERO, DataSize.gibibytes(1), false);
         return EmbeddedBookies.Options.of(bookies).tuned(config -> config.withRepair(off));
@@ -91,7 +94,7 @@ public final class RepairBench implements AutoCloseable {
         return loop;
     }
 
-    /** Begins to repair in the name of {@code bookie}. */
+    /** Starts an auto-recovery that uses the id of {@code bookie}. */
     public AutoRecovery repair(BookieId bookie) {
         AutoRecovery recovery = AutoRecovery.start(
                 AT_ONCE, bookie, uri, session(), transport, loop, new SecureEntropy(), new Metrics());
@@ -99,7 +102,7 @@ public final class RepairBench implements AutoCloseable {
         return recovery;
     }
 
-    /** A writer that has stored {@code entries} entries. */
+    /** Returns the writer of a new ledger, after it has stored {@code entries} entries. */
     LedgerWriter writer(Replication replication, int entries) {
         LedgerWriter writer = Awaiting.real(client.create(LedgerOptions.DEFAULT.withReplication(replication)));
         List<CompletableFuture<Long>> stored = new ArrayList<>();
@@ -120,7 +123,7 @@ public final class RepairBench implements AutoCloseable {
         return "entry %d of ledger %s".formatted(entry, ledger).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Names in the first slot of {@code ledger} a bookie that has nothing of it. */
+    /** Changes the metadata of {@code ledger} so that its first slot lists a bookie that has none of its entries. */
     void pretend(LedgerId ledger) {
         LedgerMetadataStore records = access.home().metadata();
         Versioned<LedgerMetadata> now = Awaiting.real(records.readLinearizable(ledger, loop));
@@ -146,7 +149,7 @@ public final class RepairBench implements AutoCloseable {
         return RepairStatus.read(access.store(), access.store().cluster(), 10, loop);
     }
 
-    /** Asks again and again until the answer is yes. */
+    /** Polls {@code question} until it completes with true. */
     public void until(Supplier<CompletableFuture<Boolean>> question) {
         Promise<Boolean> yes = loop.promise();
         loop.execute(() -> ask(question, yes));
@@ -165,7 +168,7 @@ public final class RepairBench implements AutoCloseable {
         });
     }
 
-    /** Until no ledger is marked and none of {@code ledgers} names {@code gone}. */
+    /** Waits until no ledger is marked for repair, and none of {@code ledgers} lists the bookie {@code gone}. */
     public void untilWhole(List<LedgerId> ledgers, BookieId gone) {
         until(() -> statusNow().thenCompose(status -> {
             CompletableFuture<Boolean> whole = CompletableFuture.completedFuture(status.marked() == 0);
@@ -180,7 +183,7 @@ public final class RepairBench implements AutoCloseable {
         }));
     }
 
-    /** Reads each copy that there should be from the bookie that should have it; returns how many there are. */
+    /** Reads every copy from the bookie that the metadata assigns it to, and returns the number of copies. */
     public int copies(LedgerId ledger) {
         LedgerMetadata record = record(ledger);
         List<CompletableFuture<Void>> copies = new ArrayList<>();
@@ -194,12 +197,12 @@ public final class RepairBench implements AutoCloseable {
         return copies.size();
     }
 
-    /** Whether {@code bookie} has anything of {@code ledger}. */
+    /** Completes with whether {@code bookie} stores any data of {@code ledger}. */
     CompletableFuture<Boolean> knows(BookieId bookie, LedgerId ledger) {
         return ask(bookie, ledger, 0).thenApply(answer -> answer.status() != Status.NO_SUCH_LEDGER);
     }
 
-    /** Completes if {@code bookie} has the entry as it was written. */
+    /** Completes normally if {@code bookie} returns the entry exactly as it was written. */
     private CompletableFuture<Void> read(BookieId bookie, LedgerId ledger, long entryId) {
         return ask(bookie, ledger, entryId).thenAccept(read -> {
             ByteBuf body = read.body();

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The decisions of a repair. Bookies are single letters. The ledger has entries 0 to 9 on {@code abc}, and from 10 on on
- * {@code abd}; if it is closed, its last entry is 19.
+ * Tests the decisions of a repair as a table. Each bookie id is a single letter. The ledger has entries 0 to 9 on the
+ * ensemble {@code abc}, and the later ones on {@code abd}. If it is closed, its last entry is 19.
  */
 final class RepairPlanTest {
 

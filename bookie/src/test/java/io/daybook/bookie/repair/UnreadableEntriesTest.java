@@ -46,7 +46,7 @@ final class UnreadableEntriesTest {
         assertThat(unreadable.words()).isEqualTo("entries 0, 50 to 52, 99 cannot be read: b2 is damaged");
     }
 
-    /** They may be found together at the very end, when nothing can be cut off any more. */
+    /** Too many ranges can be found at the very end of a copy, when it is too late to stop early. */
     @Test
     void everythingFromTheLastRunThatIsSplitOffKeepsItsBookies() {
         for (int i = 1; i <= 20; i++) {

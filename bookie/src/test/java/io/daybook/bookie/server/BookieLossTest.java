@@ -366,7 +366,7 @@ final class BookieLossTest {
 
         assertThatThrownBy(() -> world.await(BookieServer.start(config(), BookieServerTest.seams(node))))
                 .isInstanceOf(BookieException.Refused.class)
-                .hasMessageContaining("have the bookie rejoin without it");
+                .hasMessageContaining("let the bookie rejoin without that data");
 
         assertThat(identity().incarnation()).isEqualTo(1);
     }

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The room of deleted ledgers, seen from outside a whole bookie. */
+/** Tests on a complete simulated bookie that the disk space of deleted ledgers is freed. */
 final class GarbageCollectionTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final Password PASSWORD = Password.of("p");
@@ -48,7 +48,8 @@ final class GarbageCollectionTest {
     private final SimNode admin = world.node("admin");
     private final SimPeer peer = new SimPeer(world, world.node("client"));
     private LedgerMetadataStore ledgers;
-    private int lists; // of all ledgers, that the bookie asked for
+    // How often the bookie has listed all ledgers of the cluster.
+    private int lists;
 
     @BeforeEach
     void start() {
@@ -103,7 +104,7 @@ final class GarbageCollectionTest {
         world.await(ledgers.delete(new LedgerId(id), 0, admin.loop("admin")));
     }
 
-    /** Bytes of all entry logs. */
+    /** Returns the total size of the entry logs in bytes. */
     private long size() {
         Path entries = Path.of("/bookie/data/entries");
         return world.await(node.disk().list(entries, node.loop("main"))).stream()
@@ -147,7 +148,7 @@ final class GarbageCollectionTest {
         assertThat(size()).isLessThan(2 * ENTRY_BYTES);
     }
 
-    /** Stock clients leave no tombstone. */
+    /** BookKeeper clients delete a ledger without leaving a tombstone. */
     @Test
     void aLedgerThatIsMerelyMissingGoesAfterAnHour() {
         ledgerWithAnEntry(1);
@@ -162,7 +163,7 @@ final class GarbageCollectionTest {
         assertThat(size()).isLessThan(ENTRY_BYTES);
     }
 
-    /** A disk may stay nearly full for years, and each list of a large cluster takes thousands of reads. */
+    /** A disk may stay nearly full for years, and listing the ledgers of a large cluster takes thousands of reads. */
     @Test
     void aNearlyFullDiskMakesItListNoMoreLedgersThanAnother() {
         ledgerWithAnEntry(1);

@@ -263,7 +263,7 @@ final class SeveralDisksTest {
         List<Path> left = DISKS.subList(0, 2);
         assertThatThrownBy(() -> start(left))
                 .isInstanceOf(BookieException.Refused.class)
-                .hasMessageContaining("is not all there was");
+                .hasMessageContaining("are fewer than the bookie had");
 
         accepts = true;
         restart();
@@ -391,7 +391,7 @@ final class SeveralDisksTest {
         assertThat(addToEach(1)).containsOnly(Status.OK);
         restart();
         journals = List.of(journals.get(0));
-        assertThatThrownBy(() -> start(DISKS)).hasMessageContaining("is not all there was");
+        assertThatThrownBy(() -> start(DISKS)).hasMessageContaining("are fewer than the bookie had");
         restart();
         useTwoJournals();
         start(DISKS);

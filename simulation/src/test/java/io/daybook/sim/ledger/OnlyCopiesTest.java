@@ -71,7 +71,7 @@ final class OnlyCopiesTest {
         cluster.bookie(bookies.get(1)).crash();
         cluster.world.runFor(Duration.ofMinutes(1));
 
-        String why = "bookie %s does not answer".formatted(bookies.get(1));
+        String why = "bookie %s does not respond".formatted(bookies.get(1));
         assertThat(onlyOn(bookies.get(0), ledger)) // entry n is on slots n and n + 1
                 .containsExactly(
                         new OnlyCopies(ledger, 0, 0, why),
