@@ -29,29 +29,29 @@ import java.util.function.BooleanSupplier;
  * <p>Thread safety: confined to its loop.
  */
 final class AbsenceScan {
-    private static final int PAGE = 10_000;
+    private static final int PAGE_SIZE = 10_000;
 
     private final TieredEntryStore store;
-    private final LedgerMetadataStore records;
+    private final LedgerMetadataStore metadataStore;
     private final LocalLedgers ledgers;
     private final Duration confirmation;
-    private final BooleanSupplier permitted;
+    private final BooleanSupplier deletionAllowed;
     private final Loop loop;
     private final DeletionLog log =
             new DeletionLog("they have been missing from the metadata for bookie.gc.absence-confirmation");
     // The ledgers that were missing in the last scan, each with the time in nanoseconds when it was first missing.
-    private final TreeMap<Long, Long> missing = new TreeMap<>();
+    private final TreeMap<Long, Long> missingSinceNanos = new TreeMap<>();
 
     AbsenceScan(
             TieredEntryStore store,
-            LedgerMetadataStore records,
+            LedgerMetadataStore metadataStore,
             LocalLedgers ledgers,
             Duration confirmation,
-            BooleanSupplier permitted,
+            BooleanSupplier deletionAllowed,
             Loop loop) {
-        this.permitted = permitted;
+        this.deletionAllowed = deletionAllowed;
         this.store = store;
-        this.records = records;
+        this.metadataStore = metadataStore;
         this.ledgers = ledgers;
         this.confirmation = confirmation;
         this.loop = loop;
@@ -59,17 +59,18 @@ final class AbsenceScan {
 
     /** Runs one scan. If a listing is incomplete, the promise fails and no ledger is deleted. */
     Promise<Void> run() {
-        return local(-1, new ArrayList<>())
-                .thenCompose(here -> records.list(loop).thenApply(listed -> compare(here, listed)))
-                .thenCompose(gone -> Async.forEachWhile(loop, gone, 1, permitted, this::confirm))
+        return listLocalLedgers(-1, new ArrayList<>())
+                .thenCompose(localIds ->
+                        metadataStore.list(loop).thenApply(metadataIds -> updateMissing(localIds, metadataIds)))
+                .thenCompose(absent -> Async.forEachWhile(loop, absent, 1, deletionAllowed, this::deleteIfAbsent))
                 .whenComplete((done, failure) -> log.endRound());
     }
 
-    private Promise<long[]> local(long after, List<long[]> pages) {
-        return store.ledgers(after, PAGE, loop).thenCompose(page -> {
+    private Promise<long[]> listLocalLedgers(long after, List<long[]> pages) {
+        return store.ledgers(after, PAGE_SIZE, loop).thenCompose(page -> {
             pages.add(page);
-            return page.length == PAGE
-                    ? local(page[PAGE - 1], pages)
+            return page.length == PAGE_SIZE
+                    ? listLocalLedgers(page[PAGE_SIZE - 1], pages)
                     : loop.completed(
                             pages.stream().flatMapToLong(Arrays::stream).toArray());
         });
@@ -79,29 +80,31 @@ final class AbsenceScan {
      * Updates the set of missing ledgers, and returns those that have been missing for the confirmation period. Both
      * arrays must be sorted in ascending order.
      */
-    private List<Long> compare(long[] here, long[] listed) {
+    private List<Long> updateMissing(long[] localIds, long[] metadataIds) {
         long now = loop.clock().nanos();
-        TreeMap<Long, Long> still = new TreeMap<>();
-        int at = 0;
-        for (long id : here) {
-            while (at < listed.length && listed[at] < id) {
-                at++;
+        TreeMap<Long, Long> stillMissing = new TreeMap<>();
+        int index = 0;
+        for (long id : localIds) {
+            while (index < metadataIds.length && metadataIds[index] < id) {
+                index++;
             }
-            if (at == listed.length || listed[at] != id) {
-                still.put(id, missing.getOrDefault(id, now));
+            if (index == metadataIds.length || metadataIds[index] != id) {
+                stillMissing.put(id, missingSinceNanos.getOrDefault(id, now));
             }
         }
-        missing.clear();
-        missing.putAll(still);
-        return missing.entrySet().stream()
+        missingSinceNanos.clear();
+        missingSinceNanos.putAll(stillMissing);
+        return missingSinceNanos.entrySet().stream()
                 .filter(each -> now - each.getValue() >= confirmation.toNanos())
                 .map(each -> each.getKey())
                 .toList();
     }
 
-    private Promise<Void> confirm(long id) {
-        return records.readLinearizable(new LedgerId(id), loop)
-                .thenCompose(record -> record == null && permitted.getAsBoolean() ? delete(id) : loop.completed(null));
+    private Promise<Void> deleteIfAbsent(long id) {
+        return metadataStore
+                .readLinearizable(new LedgerId(id), loop)
+                .thenCompose(metadata ->
+                        metadata == null && deletionAllowed.getAsBoolean() ? delete(id) : loop.completed(null));
     }
 
     /** Deletes a ledger's entries. If that fails, the next scan finds the ledger again. */

@@ -74,7 +74,7 @@ public final class GarbageCollection {
     }
 
     /** Deletes ledgers only while {@code watch} permits it. Entry logs are compacted regardless. */
-    public void obey(RestoreWatch watch) {
+    public void guardWith(RestoreWatch watch) {
         deletionAllowed = watch::permitsDeletion;
         watch.onStopOrResume(tombstoneSweep::forgetVersions);
     }
@@ -93,7 +93,7 @@ public final class GarbageCollection {
     }
 
     /** Sets whether disk space is low. Rounds then run more often and compact more entry logs. */
-    public void hurry(boolean low) {
+    public void setLowOnSpace(boolean low) {
         if (low && !lowOnSpace && started) {
             rounds.trigger();
         }

@@ -11,20 +11,20 @@ import io.daybook.ledger.protocol.Status;
 public interface LocalLedgers {
 
     /** Reports whether this bookie stores any data of a ledger; see {@link HostedLedger#present}. */
-    void present(long ledgerId, StatusCallback answer);
+    void present(long ledgerId, StatusCallback callback);
 
     /** Marks a ledger as deleted; see {@link HostedLedger#markDeleted}. */
-    void markDeleted(long ledgerId, StatusCallback answer);
+    void markDeleted(long ledgerId, StatusCallback callback);
 
     /**
      * Marks the local copy of a ledger as a candidate for removal, because the ledger's metadata no longer lists this
      * bookie; see {@link HostedLedger#markSurplus}.
      */
-    default void markLeaving(long ledgerId) {}
+    default void markSurplus(long ledgerId) {}
 
     /** Drops a copy that was marked with {@link #markSurplus}; see {@link HostedLedger#dropSurplus}. */
-    default void dropLeaving(long ledgerId, StatusCallback answer) {
+    default void dropSurplus(long ledgerId, StatusCallback callback) {
         // The default markSurplus() marks nothing, so no copy can be dropped.
-        answer.done(Status.BUSY);
+        callback.done(Status.BUSY);
     }
 }

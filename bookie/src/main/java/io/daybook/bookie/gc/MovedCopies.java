@@ -38,14 +38,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class MovedCopies {
     private static final Logger LOG = LoggerFactory.getLogger(MovedCopies.class);
-    private static final Duration PAUSE = Duration.ofMillis(200);
-    private static final Duration PAUSE_HURRIED = Duration.ofMillis(20);
-    private static final int PAGE = 1000;
+    private static final Duration STEP_DELAY = Duration.ofMillis(200);
+    private static final Duration LOW_SPACE_STEP_DELAY = Duration.ofMillis(20);
+    private static final int PAGE_SIZE = 1000;
     // Limits memory use, because the state of each candidate ledger stays in memory.
-    private static final int LEAVING_MAX = 10_000;
+    private static final int MAX_CANDIDATES = 10_000;
 
     private final TieredEntryStore store;
-    private final LedgerMetadataStore records;
+    private final LedgerMetadataStore metadataStore;
     private final RepairLocks locks;
     private final RepairMarks marks;
     private final LocalLedgers ledgers;
@@ -54,15 +54,14 @@ public final class MovedCopies {
     private final Loop loop;
     private final PeriodicTask steps;
     // The ledgers whose copies may be dropped, each with the time in nanoseconds when it was found, oldest first.
-    private final LinkedHashMap<Long, Long> leaving =
-            new LinkedHashMap<>();
+    private final LinkedHashMap<Long, Long> candidates = new LinkedHashMap<>();
 
     private long[] page = {};
-    private int at;
+    private int pageIndex;
     // The earliest start of the next pass over all ledgers.
-    private long roundNanos;
-    private BooleanSupplier permitted = () -> true;
-    private boolean hurried;
+    private long nextPassNanos;
+    private BooleanSupplier deletionAllowed = () -> true;
+    private boolean lowOnSpace;
     private boolean suspended;
 
     /**
@@ -72,7 +71,7 @@ public final class MovedCopies {
      */
     public MovedCopies(
             TieredEntryStore store,
-            LedgerMetadataStore records,
+            LedgerMetadataStore metadataStore,
             RepairLocks locks,
             RepairMarks marks,
             LocalLedgers ledgers,
@@ -80,7 +79,7 @@ public final class MovedCopies {
             Duration confirmation,
             Loop loop) {
         this.store = store;
-        this.records = records;
+        this.metadataStore = metadataStore;
         this.locks = locks;
         this.marks = marks;
         this.ledgers = ledgers;
@@ -91,12 +90,12 @@ public final class MovedCopies {
     }
 
     /** Drops copies only while {@code watch} permits it. */
-    public void obey(RestoreWatch watch) {
-        permitted = watch::permitsDeletion;
+    public void guardWith(RestoreWatch watch) {
+        deletionAllowed = watch::permitsDeletion;
     }
 
     public void start() {
-        roundNanos = loop.clock().nanos();
+        nextPassNanos = loop.clock().nanos();
         steps.start(nextDelay());
     }
 
@@ -105,8 +104,8 @@ public final class MovedCopies {
     }
 
     /** Sets whether disk space is low, in which case ledgers are checked at a higher rate. */
-    public void hurry(boolean on) {
-        hurried = on;
+    public void setLowOnSpace(boolean on) {
+        lowOnSpace = on;
     }
 
     /** Suspends or resumes the removal of copies. */
@@ -115,37 +114,39 @@ public final class MovedCopies {
     }
 
     private Duration nextDelay() {
-        return Duration.ofNanos(Math.max((hurried ? PAUSE_HURRIED : PAUSE).toNanos(), idleNanos()));
+        return Duration.ofNanos(Math.max((lowOnSpace ? LOW_SPACE_STEP_DELAY : STEP_DELAY).toNanos(), idleNanos()));
     }
 
     /** Returns the time until the next step has work to do; zero or less if it has work now. */
     private long idleNanos() {
-        if (at < page.length || page.length == PAGE) {
+        if (pageIndex < page.length || page.length == PAGE_SIZE) {
             return 0;
         }
-        Map.Entry<Long, Long> first = first();
-        long next = first == null ? roundNanos : Math.min(roundNanos, first.getValue() + confirmation.toNanos());
+        Map.Entry<Long, Long> oldestCandidate = oldestCandidate();
+        long next = oldestCandidate == null
+                ? nextPassNanos
+                : Math.min(nextPassNanos, oldestCandidate.getValue() + confirmation.toNanos());
         return next - loop.clock().nanos();
     }
 
-    private Map.@Nullable Entry<Long, Long> first() {
-        return leaving.isEmpty() ? null : leaving.entrySet().iterator().next();
+    private Map.@Nullable Entry<Long, Long> oldestCandidate() {
+        return candidates.isEmpty() ? null : candidates.entrySet().iterator().next();
     }
 
     private Promise<Void> step() {
-        if (suspended || !permitted.getAsBoolean()) {
+        if (suspended || !deletionAllowed.getAsBoolean()) {
             return loop.completed(null);
         }
         long now = loop.clock().nanos();
-        Map.Entry<Long, Long> first = first();
+        Map.Entry<Long, Long> oldestCandidate = oldestCandidate();
         Promise<Void> done;
-        if (first != null && now - first.getValue() >= confirmation.toNanos()) {
-            leaving.remove(first.getKey());
-            done = drop(first.getKey());
-        } else if (at < page.length) {
-            done = look(page[at++]);
+        if (oldestCandidate != null && now - oldestCandidate.getValue() >= confirmation.toNanos()) {
+            candidates.remove(oldestCandidate.getKey());
+            done = drop(oldestCandidate.getKey());
+        } else if (pageIndex < page.length) {
+            done = check(page[pageIndex++]);
         } else {
-            done = turn(now);
+            done = loadNextPage(now);
         }
         return done.exceptionally(failure -> {
             LOG.debug("cannot check for a moved copy, will retry in the next round: {}", failure.getMessage());
@@ -156,37 +157,38 @@ public final class MovedCopies {
     /**
      * Loads the next page of ledger ids. After the last page, starts again with the first when the next pass is due.
      */
-    private Promise<Void> turn(long now) {
-        boolean over = page.length < PAGE;
-        if (over && now < roundNanos) {
+    private Promise<Void> loadNextPage(long now) {
+        boolean lastPage = page.length < PAGE_SIZE;
+        if (lastPage && now < nextPassNanos) {
             return loop.completed(null);
         }
-        if (over) {
-            roundNanos = now + confirmation.toNanos();
+        if (lastPage) {
+            nextPassNanos = now + confirmation.toNanos();
         }
-        return store.ledgers(over ? -1 : page[PAGE - 1], PAGE, loop).thenAccept(next -> {
-            page = next;
-            at = 0;
-        });
+        return store.ledgers(lastPage ? -1 : page[PAGE_SIZE - 1], PAGE_SIZE, loop)
+                .thenAccept(next -> {
+                    page = next;
+                    pageIndex = 0;
+                });
     }
 
-    private Promise<Void> look(long id) {
-        if (leaving.containsKey(id)) {
+    private Promise<Void> check(long id) {
+        if (candidates.containsKey(id)) {
             // Marking the ledger again would hide that entries were written since it was first marked.
             return loop.completed(null);
         }
-        return records.read(new LedgerId(id), loop).thenAccept(record -> {
-            if (isElsewhere(record) && leaving.size() < LEAVING_MAX) {
-                ledgers.markLeaving(id);
-                leaving.put(id, loop.clock().nanos());
+        return metadataStore.read(new LedgerId(id), loop).thenAccept(metadata -> {
+            if (isMoved(metadata) && candidates.size() < MAX_CANDIDATES) {
+                ledgers.markSurplus(id);
+                candidates.put(id, loop.clock().nanos());
             }
         });
     }
 
-    private boolean isElsewhere(@Nullable Versioned<LedgerMetadata> record) {
-        return record != null
-                && record.value().closed()
-                && record.value().fragments().stream()
+    private boolean isMoved(@Nullable Versioned<LedgerMetadata> metadata) {
+        return metadata != null
+                && metadata.value().closed()
+                && metadata.value().fragments().stream()
                         .noneMatch(fragment -> fragment.bookies().contains(self));
     }
 
@@ -206,15 +208,16 @@ public final class MovedCopies {
 
     private Promise<Void> dropLocked(LedgerId ledger) {
         return marks.read(ledger, loop)
-                .thenCompose(mark -> records.readLinearizable(ledger, loop)
-                        .thenCompose(record -> mark == null && isElsewhere(record) && permitted.getAsBoolean()
-                                ? forget(ledger)
+                .thenCompose(mark -> metadataStore
+                        .readLinearizable(ledger, loop)
+                        .thenCompose(metadata -> mark == null && isMoved(metadata) && deletionAllowed.getAsBoolean()
+                                ? deleteEntries(ledger)
                                 : loop.<Void>completed(null)));
     }
 
-    private Promise<Void> forget(LedgerId ledger) {
+    private Promise<Void> deleteEntries(LedgerId ledger) {
         Promise<Status> dropped = loop.promise();
-        ledgers.dropLeaving(ledger.value(), dropped::complete);
+        ledgers.dropSurplus(ledger.value(), dropped::complete);
         return dropped.thenAccept(status -> {
             if (status == Status.OK) {
                 Deletions.LOG.info(

@@ -39,13 +39,13 @@ final class RestoreDetector {
     private final LedgerGuard guard;
     private final Loop loop;
 
-    private @Nullable Heartbeat last;
+    private @Nullable Heartbeat lastHeartbeat;
 
     /** The heartbeat node, with its version, as this process last wrote it. */
-    private @Nullable Versioned<Heartbeat> written;
+    private @Nullable Versioned<Heartbeat> lastWrittenNode;
 
     /** Whether a restore was detected and the reaction is not known to be complete. */
-    private boolean reacting;
+    private boolean handlingRestore;
 
     private boolean detected;
 
@@ -77,8 +77,8 @@ final class RestoreDetector {
     Promise<Boolean> load() {
         return files.read().thenCompose(saved -> {
             if (saved != null) {
-                last = saved.heartbeat();
-                highestBeforeLast = last.highestLedger();
+                lastHeartbeat = saved.heartbeat();
+                highestBeforeLast = lastHeartbeat.highestLedger();
                 guard.noteLedger(saved.heartbeat().highestLedger());
             }
             return survey.findHighestAfter(guard.highestLedger())
@@ -90,8 +90,8 @@ final class RestoreDetector {
      * Writes the next heartbeat. Completes with false, and writes nothing, if the metadata no longer has the previous
      * one.
      */
-    Promise<Boolean> beat() {
-        return written == null || reacting ? loop.completed(false) : write(written, -1);
+    Promise<Boolean> writeHeartbeat() {
+        return lastWrittenNode == null || handlingRestore ? loop.completed(false) : write(lastWrittenNode, -1);
     }
 
     /** Compares the metadata with what this bookie knows, reacts to a restore, and writes the next heartbeat. */
@@ -99,15 +99,16 @@ final class RestoreDetector {
         long session = places.store().sessionId();
         return heartbeats
                 .read(identity.bookie(), loop)
-                .thenCompose(stored -> wentBack(stored == null ? null : stored.value())
-                        .thenCompose(restored -> restored ? react() : loop.completed(-1L))
+                .thenCompose(stored -> wasRestored(stored == null ? null : stored.value())
+                        .thenCompose(restored -> restored ? handleRestore() : loop.completed(-1L))
                         .thenCompose(firstFreeId -> write(stored, firstFreeId)))
                 .thenCompose(applied -> {
                     // A second restore may have undone the reaction.
-                    if (!applied || (reacting && session != places.store().sessionId())) {
+                    if (!applied
+                            || (handlingRestore && session != places.store().sessionId())) {
                         return verify();
                     }
-                    reacting = false;
+                    handlingRestore = false;
                     return loop.completed(null);
                 });
     }
@@ -121,11 +122,12 @@ final class RestoreDetector {
 
     /** Saves the last heartbeat on disk. */
     Promise<Void> save(boolean collectionStopped) {
-        return files.write(new Saved(Objects.requireNonNull(last), identity.incarnation(), collectionStopped));
+        return files.write(new Saved(Objects.requireNonNull(lastHeartbeat), identity.incarnation(), collectionStopped));
     }
 
-    private Promise<Boolean> wentBack(@Nullable Heartbeat stored) {
-        if (reacting || (last != null && (stored == null || stored.sequence() < last.sequence()))) {
+    private Promise<Boolean> wasRestored(@Nullable Heartbeat stored) {
+        if (handlingRestore
+                || (lastHeartbeat != null && (stored == null || stored.sequence() < lastHeartbeat.sequence()))) {
             return loop.completed(true);
         }
         long highest = guard.highestLedger();
@@ -147,9 +149,9 @@ final class RestoreDetector {
     }
 
     /** Performs the steps that follow a restore. Completes with the lowest ledger id that may be issued from now on. */
-    private Promise<Long> react() {
-        if (!reacting) {
-            reacting = true;
+    private Promise<Long> handleRestore() {
+        if (!handlingRestore) {
+            handlingRestore = true;
             LOG.error(
                     "the metadata is older than it was before, probably because ZooKeeper was restored from a backup; bookie {}"
                             + " stops garbage collection in the cluster; see 'daybook cluster restore-report'",
@@ -165,17 +167,18 @@ final class RestoreDetector {
     }
 
     private Promise<Boolean> write(@Nullable Versioned<Heartbeat> stored, long firstFreeId) {
-        Heartbeat before = stored != null ? stored.value() : last;
+        Heartbeat before = stored != null ? stored.value() : lastHeartbeat;
         Heartbeat next = new Heartbeat(
                 before != null ? before.lineage() : places.entropy().nextLong(),
-                Math.max(before == null ? 0 : before.sequence(), last == null ? 0 : last.sequence()) + 1,
+                Math.max(before == null ? 0 : before.sequence(), lastHeartbeat == null ? 0 : lastHeartbeat.sequence())
+                        + 1,
                 // The skipped ids count as used, so that the next restore skips the ids after them as well.
                 Math.max(Math.max(guard.highestLedger(), firstFreeId), before == null ? -1 : before.highestLedger()));
         return heartbeats.write(identity.bookie(), next, stored, loop).thenApply(node -> {
-            written = node;
+            lastWrittenNode = node;
             if (node != null) {
                 highestBeforeLast = before == null ? -1 : before.highestLedger();
-                last = next;
+                lastHeartbeat = next;
                 guard.noteLedger(next.highestLedger());
             }
             return node != null;

@@ -33,13 +33,13 @@ import org.slf4j.LoggerFactory;
  */
 final class RestoreSurvey {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreSurvey.class);
-    private static final int PAGE = 10_000;
+    private static final int PAGE_SIZE = 10_000;
     private static final int PARALLELISM = 64;
 
     private final BookieId self;
     private final TieredEntryStore store;
     private final Loops owners;
-    private final LedgerMetadataStore records;
+    private final LedgerMetadataStore metadataStore;
     private final LedgerGuard guard;
     private final Loop loop;
 
@@ -47,13 +47,13 @@ final class RestoreSurvey {
             BookieId self,
             TieredEntryStore store,
             Loops owners,
-            LedgerMetadataStore records,
+            LedgerMetadataStore metadataStore,
             LedgerGuard guard,
             Loop loop) {
         this.self = self;
         this.store = store;
         this.owners = owners;
-        this.records = records;
+        this.metadataStore = metadataStore;
         this.guard = guard;
         this.loop = loop;
     }
@@ -70,14 +70,14 @@ final class RestoreSurvey {
 
     /** Reports to the guard all ledgers in the store's files whose ids are greater than {@code after}. */
     Promise<Void> findHighestAfter(long after) {
-        return store.ledgers(after, PAGE, loop).thenCompose(page -> {
+        return store.ledgers(after, PAGE_SIZE, loop).thenCompose(page -> {
             Arrays.stream(page).forEach(guard::noteLedger);
-            return page.length == PAGE ? findHighestAfter(page[PAGE - 1]) : loop.completed(null);
+            return page.length == PAGE_SIZE ? findHighestAfter(page[PAGE_SIZE - 1]) : loop.completed(null);
         });
     }
 
     private Promise<Void> surveyAfter(long after, SortedMap<Reason, SortedSet<Long>> found) {
-        return store.ledgers(after, PAGE, loop)
+        return store.ledgers(after, PAGE_SIZE, loop)
                 .thenCompose(page -> Async.forEach(
                                 loop,
                                 Arrays.stream(page).boxed().toList(),
@@ -88,8 +88,9 @@ final class RestoreSurvey {
                                                 .add(id);
                                     }
                                 }))
-                        .thenCompose(done ->
-                                page.length == PAGE ? surveyAfter(page[PAGE - 1], found) : loop.completed(null)));
+                        .thenCompose(done -> page.length == PAGE_SIZE
+                                ? surveyAfter(page[PAGE_SIZE - 1], found)
+                                : loop.completed(null)));
     }
 
     /** Returns why the metadata does not account for a ledger; null if it does, or if the ledger is not stored. */
@@ -99,9 +100,11 @@ final class RestoreSurvey {
             if (stored == null || stored.isDeleted()) {
                 return loop.<@Nullable Reason>completed(null);
             }
-            return records.readLinearizable(ledger, loop)
+            return metadataStore
+                    .readLinearizable(ledger, loop)
                     .thenCompose(metadata -> metadata == null
-                            ? records.deleted(ledger, loop)
+                            ? metadataStore
+                                    .deleted(ledger, loop)
                                     .<@Nullable Reason>thenApply(deleted -> deleted ? Reason.DELETED : Reason.MISSING)
                             : loop.<@Nullable Reason>completed(compare(id, stored, metadata.value())));
         });

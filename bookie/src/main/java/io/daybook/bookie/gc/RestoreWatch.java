@@ -39,7 +39,7 @@ public final class RestoreWatch {
 
     private static final Duration BUSY_INTERVAL = Duration.ofSeconds(1);
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
-    private static final long BUSY_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long BUSY_PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
     private static final long IDLE_SAVE_NANOS = Duration.ofMinutes(1).toNanos();
 
     /**
@@ -68,12 +68,12 @@ public final class RestoreWatch {
     private Runnable onStopOrResume = () -> {};
 
     /** Counts the events, such as a session change, that invalidate the last verification of the metadata. */
-    private long doubts;
+    private long invalidations;
 
-    private long verifiedDoubts = -1;
+    private long verifiedInvalidations = -1;
     private long verifiedSession;
-    private long savedNanos;
-    private volatile long activeNanos;
+    private long lastSaveNanos;
+    private volatile long lastActivityNanos;
     private volatile boolean stopped;
 
     /**
@@ -83,7 +83,7 @@ public final class RestoreWatch {
     private boolean unresolved;
 
     private boolean surveyDue;
-    private volatile long unaccounted;
+    private volatile long unaccountedLedgers;
 
     /**
      * Creates a watch that does nothing until it is started.
@@ -95,7 +95,7 @@ public final class RestoreWatch {
             Identity.Places places,
             TieredEntryStore store,
             Loops serving,
-            LedgerMetadataStore records,
+            LedgerMetadataStore metadataStore,
             Metrics metrics) {
         this.self = identity.bookie();
         this.metadata = places.store();
@@ -110,10 +110,10 @@ public final class RestoreWatch {
                 () -> surveyDue ? SURVEY_RETRY : SURVEY_INTERVAL,
                 this::resolve);
         this.guard = new LedgerGuard(this::onActivity, surveys::trigger);
-        this.survey = new RestoreSurvey(self, store, serving, records, guard, loop);
+        this.survey = new RestoreSurvey(self, store, serving, metadataStore, guard, loop);
         this.detector = new RestoreDetector(identity, places, reports, survey, guard);
         metrics.gauge("daybook.gc.stopped", () -> stopped ? 1 : 0);
-        metrics.gauge("daybook.gc.unaccounted.ledgers", () -> unaccounted);
+        metrics.gauge("daybook.gc.unaccounted.ledgers", () -> unaccountedLedgers);
     }
 
     /** Returns the guard that the bookie's ledgers must use. */
@@ -124,12 +124,12 @@ public final class RestoreWatch {
     /** Completes when the bookie may accept requests: the metadata is verified, and reused ids are known. */
     public Promise<Void> start(LocalLedgers local) {
         ledgers = local;
-        activeNanos = loop.clock().nanos();
+        lastActivityNanos = loop.clock().nanos();
         return detector.load()
                 .thenCompose(wasStopped -> {
                     unresolved = wasStopped;
-                    watches.add(metadata.watchSession(state -> doubt(), loop));
-                    watches.add(reports.watch(this::doubt, loop));
+                    watches.add(metadata.watchSession(state -> invalidate(), loop));
+                    watches.add(reports.watch(this::invalidate, loop));
                     return verified();
                 })
                 .thenCompose(done -> unresolved ? surveys.runNow() : loop.completed(null));
@@ -152,13 +152,13 @@ public final class RestoreWatch {
 
     /** Requests a heartbeat for a new ledger. Called on any loop. */
     private void onActivity() {
-        activeNanos = loop.clock().nanos();
+        lastActivityNanos = loop.clock().nanos();
         checks.trigger();
     }
 
     /** Writes and saves a last heartbeat, so that every backup from before the shutdown is detected. */
     public Promise<Void> finish() {
-        activeNanos = loop.clock().nanos();
+        lastActivityNanos = loop.clock().nanos();
         return checks.runNow();
     }
 
@@ -172,19 +172,19 @@ public final class RestoreWatch {
     }
 
     private boolean isVerified() {
-        return verifiedDoubts == doubts && verifiedSession == metadata.sessionId();
+        return verifiedInvalidations == invalidations && verifiedSession == metadata.sessionId();
     }
 
     private boolean isBusy() {
-        return loop.clock().nanos() - activeNanos < BUSY_NANOS;
+        return loop.clock().nanos() - lastActivityNanos < BUSY_PERIOD_NANOS;
     }
 
     private Duration checkInterval() {
         return isBusy() || !isVerified() ? BUSY_INTERVAL : IDLE_INTERVAL;
     }
 
-    private void doubt() {
-        doubts++;
+    private void invalidate() {
+        invalidations++;
         checks.trigger();
     }
 
@@ -196,39 +196,39 @@ public final class RestoreWatch {
             if (checks.isClosed()) {
                 return loop.completed(null);
             }
-            return isVerified() ? beat() : verify();
+            return isVerified() ? writeHeartbeat() : verify();
         });
     }
 
-    private Promise<Void> beat() {
-        return detector.beat().thenCompose(written -> {
+    private Promise<Void> writeHeartbeat() {
+        return detector.writeHeartbeat().thenCompose(written -> {
             if (!written || !isVerified()) {
-                doubts++;
+                invalidations++;
                 return verify();
             }
-            return isBusy() || loop.clock().nanos() - savedNanos >= IDLE_SAVE_NANOS ? save() : loop.completed(null);
+            return isBusy() || loop.clock().nanos() - lastSaveNanos >= IDLE_SAVE_NANOS ? save() : loop.completed(null);
         });
     }
 
     private Promise<Void> verify() {
-        long doubtsBefore = doubts;
+        long invalidationsBefore = invalidations;
         long session = metadata.sessionId();
         return detector.verify()
                 .thenCompose(done -> reports.collectionStopped(loop))
                 // A restore can remove the stop node, which would look like a resume. Such a restore also removes the
                 // heartbeat that verify() has just written, so this second heartbeat would fail.
-                .thenCompose(stoppedNow -> detector.beat().thenCompose(written -> {
+                .thenCompose(stoppedNow -> detector.writeHeartbeat().thenCompose(written -> {
                     if (!written) {
                         return verify();
                     }
-                    verifiedDoubts = doubtsBefore;
+                    verifiedInvalidations = invalidationsBefore;
                     verifiedSession = session;
-                    follow(stoppedNow);
+                    updateCollectionState(stoppedNow);
                     return save();
                 }));
     }
 
-    private void follow(boolean stoppedNow) {
+    private void updateCollectionState(boolean stoppedNow) {
         if (stoppedNow != stopped) {
             guard.invalidateLookups();
             onStopOrResume.run();
@@ -249,7 +249,7 @@ public final class RestoreWatch {
 
     private Promise<Void> save() {
         if (!checks.isClosed()) {
-            savedNanos = loop.clock().nanos();
+            lastSaveNanos = loop.clock().nanos();
             saving = detector.save(unresolved);
         }
         return saving;
@@ -282,13 +282,13 @@ public final class RestoreWatch {
                     ? surveyAll()
                     : deleteReused().thenRun(() -> {
                         unresolved = stopped;
-                        unaccounted = 0;
+                        unaccountedLedgers = 0;
                     });
         });
     }
 
     private Promise<Void> publish(RestoreReport report) {
-        if (report.count() != unaccounted) {
+        if (report.count() != unaccountedLedgers) {
             report.ledgers()
                     .forEach((reason, ranges) -> LOG.warn(
                             "bookie {} keeps {} ledgers that the restored metadata does not account for: reason={} ledgers={}",
@@ -297,7 +297,7 @@ public final class RestoreWatch {
                             reason.label(),
                             ranges.text()));
         }
-        unaccounted = report.count();
+        unaccountedLedgers = report.count();
         return reports.publish(report, loop);
     }
 

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to its loop.
  */
 final class DirectoryFiles {
-    private static final int FILE_BYTES_MAX = 1 << 20;
-    private static final Set<String> NOT_DATA = Set.of("LOCK", "current", "lost+found");
-    private static final Set<String> OF_IDENTITY = Set.of("VERSION", "IDENTITY", "NO-PLAINTEXT", "HEARTBEAT");
+    private static final int MAX_FILE_BYTES = 1 << 20;
+    private static final Set<String> NON_DATA_NAMES = Set.of("LOCK", "current", "lost+found");
+    private static final Set<String> IDENTITY_FILES = Set.of("VERSION", "IDENTITY", "NO-PLAINTEXT", "HEARTBEAT");
 
     private final Disk disk;
     private final Path directory;
@@ -47,7 +47,7 @@ final class DirectoryFiles {
      * @param identity the content of {@code IDENTITY}, or null if that file does not exist
      * @param data the name of any other file or subdirectory, or null if there is none
      */
-    record Found(
+    record Contents(
             Path directory,
             byte @Nullable [] cookie,
             byte @Nullable [] identity,
@@ -56,7 +56,7 @@ final class DirectoryFiles {
         /**
          * Returns whether no bookie has used the directory. It may contain the reservation of an id for a new bookie.
          */
-        boolean untouched() {
+        boolean isUnused() {
             return cookie == null && data == null && (identity == null || reserved() != null);
         }
 
@@ -118,12 +118,12 @@ final class DirectoryFiles {
     }
 
     /** Reads the contents of all directories, and returns them in the same order. */
-    static Promise<List<Found>> look(List<DirectoryFiles> all, Loop loop) {
-        return Async.map(loop, all, 1, DirectoryFiles::look);
+    static Promise<List<Contents>> readContents(List<DirectoryFiles> all, Loop loop) {
+        return Async.map(loop, all, 1, DirectoryFiles::readContents);
     }
 
     /** Reads the contents of the directory without changing it. A directory that does not exist counts as empty. */
-    Promise<Found> look() {
+    Promise<Contents> readContents() {
         Path cookie = Layout.cookie(directory);
         Path identity = Layout.identity(directory);
         Path current = parent(cookie);
@@ -131,23 +131,24 @@ final class DirectoryFiles {
                 .thenCompose(names -> disk.list(current, loop)
                         .thenCompose(files -> read(cookie, files)
                                 .thenCompose(version -> read(identity, files)
-                                        .thenApply(id -> new Found(directory, version, id, data(names, files))))));
+                                        .thenApply(id -> new Contents(directory, version, id, data(names, files))))));
     }
 
     /** Creates the directory if necessary, and durably writes or replaces both files. */
     Promise<Void> write(byte[] cookie, byte[] identity) {
-        return make().thenCompose(made -> rewrite(cookie, identity));
+        return createDirectory().thenCompose(created -> rewrite(cookie, identity));
     }
 
     /** Creates the directory if necessary, and writes only the identity file, to reserve an id for a new bookie. */
     Promise<Void> reserve(byte[] identity) {
-        return make().thenCompose(made -> replace(Layout.identity(directory), identity));
+        return createDirectory().thenCompose(created -> replace(Layout.identity(directory), identity));
     }
 
-    private Promise<Void> make() {
-        Path above = directory.toAbsolutePath().getParent();
+    private Promise<Void> createDirectory() {
+        Path parentDirectory = directory.toAbsolutePath().getParent();
         return disk.createDirectories(parent(Layout.cookie(directory)), loop)
-                .thenCompose(made -> above == null ? loop.completed(null) : disk.syncDirectory(above, loop))
+                .thenCompose(created ->
+                        parentDirectory == null ? loop.completed(null) : disk.syncDirectory(parentDirectory, loop))
                 .thenCompose(synced -> disk.syncDirectory(directory, loop));
     }
 
@@ -163,13 +164,13 @@ final class DirectoryFiles {
         Path unfinished = Layout.unfinished(file);
         return disk.list(parent(file), loop)
                 .thenCompose(files ->
-                        files.contains(last(unfinished)) ? disk.delete(unfinished, loop) : loop.completed(null))
+                        files.contains(fileName(unfinished)) ? disk.delete(unfinished, loop) : loop.completed(null))
                 .thenCompose(deleted ->
                         new DurableFiles(disk, loop).replace(file, unfinished, Unpooled.wrappedBuffer(content)));
     }
 
-    private Promise<byte @Nullable []> read(Path file, List<String> there) {
-        if (!there.contains(last(file))) {
+    private Promise<byte @Nullable []> read(Path file, List<String> existingFiles) {
+        if (!existingFiles.contains(fileName(file))) {
             return loop.completed(null);
         }
         return DurableFiles.with(
@@ -177,9 +178,9 @@ final class DirectoryFiles {
     }
 
     private static Promise<byte[]> content(DiskFile file, long size) {
-        if (size > FILE_BYTES_MAX) {
-            throw new CompletionException(
-                    new IOException("%s has %d bytes, which is too large for a cookie or identity file".formatted(file.path(), size)));
+        if (size > MAX_FILE_BYTES) {
+            throw new CompletionException(new IOException(
+                    "%s has %d bytes, which is too large for a cookie or identity file".formatted(file.path(), size)));
         }
         ByteBuf buffer = Unpooled.buffer((int) size);
         return file.read(0, (int) size, buffer).thenApply(count -> {
@@ -191,12 +192,12 @@ final class DirectoryFiles {
 
     private static @Nullable String data(List<String> names, List<String> files) {
         for (String name : names) {
-            if (!NOT_DATA.contains(name)) {
+            if (!NON_DATA_NAMES.contains(name)) {
                 return name;
             }
         }
         for (String name : files) {
-            if (!OF_IDENTITY.contains(name) && !Layout.isUnfinished(name)) {
+            if (!IDENTITY_FILES.contains(name) && !Layout.isUnfinished(name)) {
                 return "current/" + name;
             }
         }
@@ -211,7 +212,7 @@ final class DirectoryFiles {
         return parent;
     }
 
-    private static String last(Path file) {
+    private static String fileName(Path file) {
         return String.valueOf(file.getFileName());
     }
 }

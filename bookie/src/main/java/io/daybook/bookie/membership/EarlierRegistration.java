@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EarlierRegistration {
     // The property that a probe adds to the node. Its value is the boot number of the probing process.
-    private static final String ASKED = "daybook.asked";
+    private static final String PROBE_PROPERTY = "daybook.asked";
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(1200);
 
     private final BookieId bookie;
@@ -63,26 +63,26 @@ final class EarlierRegistration {
             if (node == null || node.ephemeralOwner() == store.sessionId()) {
                 return loop.completed(true);
             }
-            BookieServiceInfo found = read(node);
+            BookieServiceInfo found = decode(node);
             if (found == null) {
                 // The node was not written by Daybook, so its owner would not respond to a probe.
                 return loop.completed(false);
             }
             return !boot.isEmpty() && boot.equals(found.properties().get(BookieServiceInfo.BOOT))
                     ? delete(path, node.version())
-                    : ask(path, found, node.version());
+                    : probe(path, found, node.version());
         });
     }
 
-    private Promise<Boolean> ask(String path, BookieServiceInfo found, int version) {
+    private Promise<Boolean> probe(String path, BookieServiceInfo found, int version) {
         TreeMap<String, String> properties = new TreeMap<>(found.properties());
-        properties.put(ASKED, boot);
-        byte[] question = new BookieServiceInfo(found.endpoints(), properties).encode();
-        return writes.cas(path, question, version, loop).thenCompose(outcome -> {
-            if (!(outcome instanceof WriteOutcome.Applied asked)) {
+        properties.put(PROBE_PROPERTY, boot);
+        byte[] probeData = new BookieServiceInfo(found.endpoints(), properties).encode();
+        return writes.cas(path, probeData, version, loop).thenCompose(outcome -> {
+            if (!(outcome instanceof WriteOutcome.Applied applied)) {
                 return loop.completed(outcome instanceof WriteOutcome.Gone);
             }
-            return Async.delay(loop, PROBE_TIMEOUT).thenCompose(waited -> delete(path, asked.version()));
+            return Async.delay(loop, PROBE_TIMEOUT).thenCompose(waited -> delete(path, applied.version()));
         });
     }
 
@@ -90,7 +90,7 @@ final class EarlierRegistration {
         return writes.delete(path, version, loop).thenApply(outcome -> !(outcome instanceof WriteOutcome.Conflict));
     }
 
-    private @Nullable BookieServiceInfo read(Node node) {
+    private @Nullable BookieServiceInfo decode(Node node) {
         try {
             return BookieServiceInfo.decode(bookie, node.data());
         } catch (MalformedMetadataException foreign) {

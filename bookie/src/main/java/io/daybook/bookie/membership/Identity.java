@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bookie the bookie's id
  * @param incarnation a number that increases whenever the bookie may have lost data (R2)
- * @param loss whether a directory has lost data. If so, {@link #raise} must complete before the bookie serves any
+ * @param loss whether a directory has lost data. If so, {@link #incrementIncarnation} must complete before the bookie serves any
  *     request (R79).
  * @param directories the configured directories, with the storage directories in the order that they had when the
  *     bookie was created
@@ -66,39 +66,39 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
      * @param lossAccepted whether the bookie may start although a directory has lost data
      */
     public static Promise<Identity> establish(
-            @Nullable BookieId configured, Layout directories, boolean lossAccepted, Places places) {
+            @Nullable BookieId configured, Layout directories, boolean lossAccepted, Places context) {
         return configured == null
-                ? new IdentityLookup(directories, lossAccepted, places).establish()
-                : new IdentityCheck(configured, true, directories, lossAccepted, places).run();
+                ? new IdentityLookup(directories, lossAccepted, context).establish()
+                : new IdentityCheck(configured, true, directories, lossAccepted, context).run();
     }
 
     /**
      * Finds the id that {@link #establish} would use for {@code directories} if no id were configured. Completes with
      * null if it would create a new bookie. Changes nothing.
      */
-    public static Promise<@Nullable BookieId> find(Layout directories, Places places) {
-        return new IdentityLookup(directories, false, places).find();
+    public static Promise<@Nullable BookieId> find(Layout directories, Places context) {
+        return new IdentityLookup(directories, false, context).find();
     }
 
     /**
-     * Increments the incarnation in each directory, but not yet in the metadata store. Until {@link #raise} has
+     * Increments the incarnation in each directory, but not yet in the metadata store. Until {@link #incrementIncarnation} has
      * completed, every start finds that the directories are ahead of the metadata, and treats that as a loss of data.
      *
      * <p>A directory without identity files gets them, with a new directory id. If the disk that it replaces is mounted
      * again later, the old id reveals that.
      */
-    public Promise<Void> beginRaise(Places places) {
-        return new IdentityRaise(this, places).begin();
+    public Promise<Void> beginIncrementIncarnation(Places context) {
+        return new IdentityUpdate(this, context).begin();
     }
 
     /** Writes this identity back to metadata that was restored from a backup, unless the metadata is up to date. */
-    public Promise<Void> restore(Places places) {
-        return new IdentityRestore(bookie, directories, places).restore(incarnation);
+    public Promise<Void> restore(Places context) {
+        return new IdentityRestore(bookie, directories, context).restore(incarnation);
     }
 
     /** Durably increments the incarnation, first in each directory and then in the metadata store. */
-    public Promise<Identity> raise(Places places) {
-        return new IdentityRaise(this, places).raise(false);
+    public Promise<Identity> incrementIncarnation(Places context) {
+        return new IdentityUpdate(this, context).increment(false);
     }
 
     /**
@@ -113,7 +113,7 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
      * {@link BookieException.Refused} and nothing is changed. The directory's disk may have been unmounted, and the
      * empty mount point must not take over its identity.
      */
-    public Promise<Identity> renew(Places places) {
-        return new IdentityRaise(this, places).raise(true);
+    public Promise<Identity> incrementGeneration(Places context) {
+        return new IdentityUpdate(this, context).increment(true);
     }
 }

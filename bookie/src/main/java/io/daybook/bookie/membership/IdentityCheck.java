@@ -7,8 +7,8 @@ import io.daybook.base.seam.Entropy;
 import io.daybook.bookie.BookieException.Refused;
 import io.daybook.bookie.IdentityClaim;
 import io.daybook.bookie.disk.Layout;
-import io.daybook.bookie.membership.DirectoryFiles.Found;
-import io.daybook.bookie.membership.IdentityNodes.Known;
+import io.daybook.bookie.membership.DirectoryFiles.Contents;
+import io.daybook.bookie.membership.IdentityNodes.Stored;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MalformedMetadataException;
@@ -47,36 +47,36 @@ final class IdentityCheck {
     private final ClusterLayout cluster;
     private final IdentityNodes nodes;
     private final Entropy entropy;
-    private final OperatorCommandStore orders;
+    private final OperatorCommandStore commandStore;
     private final Loop loop;
-    private final Identity.Places places;
+    private final Identity.Places context;
     // The cookie that results from the configuration.
     private final Cookie cookie;
     private final List<DirectoryFiles> directories;
     private boolean lossAccepted;
     // The contents of the directories, as last read.
-    private List<Found> found = List.of();
+    private List<Contents> found = List.of();
     // The bookie's nodes in the metadata store.
-    private Known stored = new Known(null, null);
+    private Stored stored = new Stored(null, null);
 
     /**
      * Creates a check for one start of a bookie.
      *
      * @param configured whether the id was configured, as opposed to found or generated
      */
-    IdentityCheck(BookieId bookie, boolean configured, Layout layout, boolean lossAccepted, Identity.Places places) {
+    IdentityCheck(BookieId bookie, boolean configured, Layout layout, boolean lossAccepted, Identity.Places context) {
         this.bookie = bookie;
         this.configured = configured;
         this.layout = layout;
         this.lossAccepted = lossAccepted;
-        this.cluster = places.cluster();
-        this.nodes = new IdentityNodes(bookie, places);
-        this.orders = new OperatorCommandStore(places.store(), cluster);
-        this.entropy = places.entropy();
-        this.loop = places.loop();
-        this.places = places;
+        this.cluster = context.cluster();
+        this.nodes = new IdentityNodes(bookie, context);
+        this.commandStore = new OperatorCommandStore(context.store(), cluster);
+        this.entropy = context.entropy();
+        this.loop = context.loop();
+        this.context = context;
         this.cookie = cookie(bookie, layout, cluster);
-        this.directories = DirectoryFiles.of(layout, places);
+        this.directories = DirectoryFiles.of(layout, context);
     }
 
     /** Returns the cookie that results from the configuration. */
@@ -90,12 +90,12 @@ final class IdentityCheck {
     }
 
     Promise<Identity> run() {
-        return Async.on(loop, this::look)
-                .thenCompose(looked -> new IdentityRestore(bookie, layout, places).run())
+        return Async.on(loop, this::readDirectories)
+                .thenCompose(contents -> new IdentityRestore(bookie, layout, context).run())
                 .thenCompose(restored -> nodes.read())
                 .thenCompose(known -> {
                     stored = known;
-                    return readOrders(known).thenCompose(read -> judge(known));
+                    return readRejoinRequest(known).thenCompose(read -> verifyOrCreate(known));
                 });
     }
 
@@ -103,43 +103,49 @@ final class IdentityCheck {
      * Accepts a loss of data if an operator has run {@code daybook bookie rejoin} since the bookie last changed its
      * identity.
      */
-    private Promise<Void> readOrders(Known known) {
+    private Promise<Void> readRejoinRequest(Stored known) {
         if (lossAccepted || known.identity() == null) {
             return loop.completed(null);
         }
         String revision = known.identity().value().revision();
-        return orders.read(bookie, loop)
+        return commandStore
+                .read(bookie, loop)
                 .recover(MalformedMetadataException.class, failure -> {
-                    LOG.warn("ignoring the unreadable operator commands for bookie {}: {}", bookie, failure.getMessage());
+                    LOG.warn(
+                            "ignoring the unreadable operator commands for bookie {}: {}",
+                            bookie,
+                            failure.getMessage());
                     return OperatorCommands.NONE;
                 })
-                .thenAccept(ordered -> lossAccepted = ordered.rejoinRevision().equals(revision));
+                .thenAccept(commands -> lossAccepted = commands.rejoinRevision().equals(revision));
     }
 
-    private Promise<List<Found>> look() {
-        return DirectoryFiles.look(directories, loop).thenApply(seen -> found = seen);
+    private Promise<List<Contents>> readDirectories() {
+        return DirectoryFiles.readContents(directories, loop).thenApply(directoryContents -> found = directoryContents);
     }
 
-    private Promise<Identity> judge(Known known) {
-        if (!configured && found.stream().anyMatch(seen -> lostName(seen.reserved(), known))) {
-            throw new IdentityLookup.NameTaken(bookie);
+    private Promise<Identity> verifyOrCreate(Stored known) {
+        if (!configured
+                && found.stream()
+                        .anyMatch(directoryContents -> isReservationLost(directoryContents.reserved(), known))) {
+            throw new IdentityLookup.IdTakenException(bookie);
         }
         if (known.cookie() == null && known.identity() == null) {
-            for (Found seen : found) {
-                checkUnowned(seen);
+            for (Contents directoryContents : found) {
+                checkUnowned(directoryContents);
             }
-            return nodes.create(cookie, fresh()).thenCompose(entered -> {
-                if (entered == null) {
-                    throw configured ? nodes.taken() : new IdentityLookup.NameTaken(bookie);
+            return nodes.create(cookie, newIdentity()).thenCompose(created -> {
+                if (created == null) {
+                    throw configured ? nodes.concurrentChange() : new IdentityLookup.IdTakenException(bookie);
                 }
-                return format(entered);
+                return format(created);
             });
         }
         if (known.cookie() == null) {
             throw refused(
                     "the cookie of bookie %s was removed from the metadata store, which means that the bookie was decommissioned; to use this machine again, move its directories away and start a new bookie"
                             .formatted(bookie),
-                    unnamed());
+                    startWithoutIdCommand());
         }
         List<String> differences = cookie.differences(known.cookie().value());
         if (!differences.isEmpty()) {
@@ -153,36 +159,39 @@ final class IdentityCheck {
                             .formatted(bookie, bookie));
         }
         BookieIdentity identity = known.identity().value();
-        if (!identity
-                .formatted()) {
-                    // An earlier start was interrupted while it created the bookie. New directory ids invalidate the
-                    // work of any other process that is still creating a bookie with this id.
+        if (!identity.formatted()) {
+            // An earlier start was interrupted while it created the bookie. New directory ids invalidate the
+            // work of any other process that is still creating a bookie with this id.
             found.forEach(this::checkUnused);
-            return nodes.replace(known, cookie, fresh()).thenCompose(this::format);
+            return nodes.replace(known, cookie, newIdentity()).thenCompose(this::format);
         }
         boolean loss = false;
-        boolean more = false;
-        boolean whole = found.stream()
-                .filter(seen -> seen.identity() != null)
-                .map(seen -> identity(seen).directoryId())
+        boolean anyAdded = false;
+        boolean allPresent = found.stream()
+                .filter(directoryContents -> directoryContents.identity() != null)
+                .map(directoryContents -> identity(directoryContents).directoryId())
                 .toList()
                 .containsAll(identity.directories().values());
-        for (Found seen : found) {
-            boolean further = whole && isNew(seen, identity);
-            more |= further;
-            loss |= !further && lost(seen, identity);
+        for (Contents directoryContents : found) {
+            boolean added = allPresent && isNew(directoryContents, identity);
+            anyAdded |= added;
+            loss |= !added && hasLostData(directoryContents, identity);
         }
         Cookie last = known.cookie().value();
         Layout now = arrangeDirectories(last, identity);
         loss |= now.allData().size() < last.ledgerDirs().size()
                 || now.allJournals().size() < journals(last, identity).size();
         Identity established = new Identity(bookie, identity.incarnation(), loss, now);
-        return more && !loss ? new IdentityRaise(established, places).adopt() : loop.completed(established);
+        return anyAdded && !loss
+                ? new IdentityUpdate(established, context).addDirectories()
+                : loop.completed(established);
     }
 
     /** Returns whether another new bookie has taken the id that is reserved in one of these directories. */
-    private boolean lostName(@Nullable BookieIdentity reserved, Known known) {
-        return reserved != null && reserved.bookie().equals(bookie) && !IdentityLookup.isOurs(reserved, known);
+    private boolean isReservationLost(@Nullable BookieIdentity reserved, Stored known) {
+        return reserved != null
+                && reserved.bookie().equals(bookie)
+                && !IdentityLookup.isReservationValid(reserved, known);
     }
 
     // Creating a bookie: the metadata is written first, then the directories, then the formatted flag.
@@ -190,20 +199,20 @@ final class IdentityCheck {
     /**
      * Writes the directories of a new bookie that is already in the metadata store, and marks the bookie as formatted.
      */
-    private Promise<Identity> format(Known entered) {
-        BookieIdentity identity = Objects.requireNonNull(entered.identity()).value();
+    private Promise<Identity> format(Stored created) {
+        BookieIdentity identity = Objects.requireNonNull(created.identity()).value();
         return Async.forEach(
                         loop,
                         directories,
                         1,
                         files -> files.write(
                                 cookie.encode(), identity.of(files.name()).encode()))
-                .thenCompose(written -> look())
-                .thenCompose(looked -> {
-                    for (Found seen : found) {
-                        checkWritten(seen, identity);
+                .thenCompose(written -> readDirectories())
+                .thenCompose(contents -> {
+                    for (Contents directoryContents : found) {
+                        checkWritten(directoryContents, identity);
                     }
-                    return nodes.replace(entered, cookie, identity.asFormatted());
+                    return nodes.replace(created, cookie, identity.asFormatted());
                 })
                 .thenApply(formatted -> new Identity(bookie, identity.incarnation(), false, layout));
     }
@@ -211,12 +220,12 @@ final class IdentityCheck {
     /**
      * Detects two paths for the same directory: the second write has then overwritten the directory id of the first.
      */
-    private void checkWritten(Found seen, BookieIdentity identity) {
-        String id = identity.directories().get(DirectoryFiles.name(seen.directory()));
-        if (!identity(seen).directoryId().equals(id)) {
+    private void checkWritten(Contents directoryContents, BookieIdentity identity) {
+        String id = identity.directories().get(DirectoryFiles.name(directoryContents.directory()));
+        if (!identity(directoryContents).directoryId().equals(id)) {
             throw refused(
                     "directory %s of bookie %s is the same as another configured directory with a different path; use the same path for both, or use another directory"
-                            .formatted(seen.directory(), bookie));
+                            .formatted(directoryContents.directory(), bookie));
         }
     }
 
@@ -224,12 +233,12 @@ final class IdentityCheck {
      * Creates an identity with new directory ids. The directory that holds the reservation keeps its id, which proves
      * after a crash that the bookie id in the metadata belongs to these directories.
      */
-    private BookieIdentity fresh() {
+    private BookieIdentity newIdentity() {
         TreeMap<String, String> ids = new TreeMap<>();
-        for (Found seen : found) {
-            BookieIdentity reserved = seen.reserved();
+        for (Contents directoryContents : found) {
+            BookieIdentity reserved = directoryContents.reserved();
             ids.put(
-                    DirectoryFiles.name(seen.directory()),
+                    DirectoryFiles.name(directoryContents.directory()),
                     reserved == null ? ClusterLayout.randomId(entropy) : reserved.directoryId());
         }
         return new BookieIdentity(bookie, cluster.instanceId(), FIRST_INCARNATION, 0, ids, false);
@@ -238,18 +247,20 @@ final class IdentityCheck {
     // Checks of single directories.
 
     /** Checks a directory of a bookie that is not in the metadata store. The directory must be unused. */
-    private void checkUnowned(Found seen) {
-        if (seen.cookie() != null || seen.identity() != null && seen.reserved() == null) {
-            String owner = seen.owner() == null ? "an unknown bookie" : "bookie " + seen.owner();
+    private void checkUnowned(Contents directoryContents) {
+        if (directoryContents.cookie() != null
+                || directoryContents.identity() != null && directoryContents.reserved() == null) {
+            String owner =
+                    directoryContents.owner() == null ? "an unknown bookie" : "bookie " + directoryContents.owner();
             throw refused(
                     "directory %s belongs to %s, but this cluster has no bookie %s: the directory is from another cluster, or bookie.id is wrong; correct the metadata URI, or empty the directory, or start the bookie that it belongs to"
-                            .formatted(seen.directory(), owner, bookie),
-                    configured ? unnamed() : List.of());
+                            .formatted(directoryContents.directory(), owner, bookie),
+                    configured ? startWithoutIdCommand() : List.of());
         }
-        if (!seen.untouched()) {
+        if (!directoryContents.isUnused()) {
             throw refused(
                     "cannot create a new bookie: directory %s is not empty, it contains '%s'; use another directory, or empty this one"
-                            .formatted(seen.directory(), seen.data()));
+                            .formatted(directoryContents.directory(), directoryContents.data()));
         }
     }
 
@@ -257,12 +268,13 @@ final class IdentityCheck {
      * Checks a directory of a bookie whose creation was interrupted. It may contain only this bookie's cookie and
      * identity.
      */
-    private void checkUnused(Found seen) {
-        if (seen.data() != null) {
-            throw refused("directory %s contains '%s' although bookie %s was never used; use another directory, or empty this one"
-                    .formatted(seen.directory(), seen.data(), bookie));
+    private void checkUnused(Contents directoryContents) {
+        if (directoryContents.data() != null) {
+            throw refused(
+                    "directory %s contains '%s' although bookie %s was never used; use another directory, or empty this one"
+                            .formatted(directoryContents.directory(), directoryContents.data(), bookie));
         }
-        checkCookie(seen);
+        checkCookie(directoryContents);
     }
 
     /**
@@ -270,18 +282,20 @@ final class IdentityCheck {
      *
      * @throws Refused if the directory has lost data and the loss was not accepted
      */
-    private boolean lost(Found seen, BookieIdentity identity) {
-        checkCookie(seen);
-        if (seen.cookie() == null || seen.identity() == null || seen.reserved() != null) {
-            if (lossAccepted && seen.data() == null) {
+    private boolean hasLostData(Contents directoryContents, BookieIdentity identity) {
+        checkCookie(directoryContents);
+        if (directoryContents.cookie() == null
+                || directoryContents.identity() == null
+                || directoryContents.reserved() != null) {
+            if (lossAccepted && directoryContents.data() == null) {
                 return true;
             }
             throw refused(
                     "directory %s has no cookie though bookie %s keeps data there: its disk is not mounted, or was replaced; mount the disk, or, if its data is lost, empty the directory and let the bookie rejoin without that data"
-                            .formatted(seen.directory(), bookie),
+                            .formatted(directoryContents.directory(), bookie),
                     List.of("rejoin", bookie.value()));
         }
-        BookieIdentity own = identity(seen);
+        BookieIdentity own = identity(directoryContents);
         boolean known = identity.directories().containsValue(own.directoryId());
         if (known && own.incarnation() > identity.incarnation()) {
             // An earlier start detected a loss, and stopped before it had recorded the loss in the metadata store.
@@ -296,7 +310,7 @@ final class IdentityCheck {
         throw refused(
                 "directory %s is not the one that bookie %s was using last, and may be an old copy: it has incarnation %d, generation %d and id %s, but the metadata has incarnation %d, generation %d and ids %s; mount the right disk, or, if the newer data is lost, let the bookie rejoin without that data"
                         .formatted(
-                                seen.directory(),
+                                directoryContents.directory(),
                                 bookie,
                                 own.incarnation(),
                                 own.generation(),
@@ -311,11 +325,11 @@ final class IdentityCheck {
      * Returns whether a directory was added to the bookie's configuration. After a crash, an added directory may
      * already have its identity files although the metadata store does not list it yet.
      */
-    private boolean isNew(Found seen, BookieIdentity identity) {
-        if (seen.untouched() || seen.data() != null || seen.identity() == null) {
-            return seen.untouched();
+    private boolean isNew(Contents directoryContents, BookieIdentity identity) {
+        if (directoryContents.isUnused() || directoryContents.data() != null || directoryContents.identity() == null) {
+            return directoryContents.isUnused();
         }
-        BookieIdentity own = identity(seen);
+        BookieIdentity own = identity(directoryContents);
         return !identity.directories().containsValue(own.directoryId())
                 && own.incarnation() == identity.incarnation()
                 && own.generation() > identity.generation();
@@ -331,24 +345,24 @@ final class IdentityCheck {
                 && own.generation() >= identity.generation();
     }
 
-    private void checkCookie(Found seen) {
-        if (seen.cookie() == null) {
+    private void checkCookie(Contents directoryContents) {
+        if (directoryContents.cookie() == null) {
             return;
         }
-        Cookie own = read(seen, () -> Cookie.decode(Objects.requireNonNull(seen.cookie())));
+        Cookie own = read(directoryContents, () -> Cookie.decode(Objects.requireNonNull(directoryContents.cookie())));
         List<String> differences = cookie.differences(own);
         if (!differences.isEmpty()) {
-            boolean misnamed =
+            boolean wrongId =
                     configured && found.stream().allMatch(each -> own.bookie().equals(each.owner()));
             throw refused(
                     "directory %s belongs to another bookie: %s; %s"
                             .formatted(
-                                    seen.directory(),
+                                    directoryContents.directory(),
                                     String.join(", and ", differences),
-                                    misnamed
+                                    wrongId
                                             ? "mount the right disk, or start the bookie that it belongs to"
                                             : "mount the right disk, or correct the configuration"),
-                    misnamed ? unnamed() : List.of());
+                    wrongId ? startWithoutIdCommand() : List.of());
         }
     }
 
@@ -363,12 +377,14 @@ final class IdentityCheck {
     private Layout arrangeDirectories(Cookie known, BookieIdentity identity) {
         Map<String, Path> byId = new LinkedHashMap<>();
         Deque<Path> empty = new ArrayDeque<>();
-        for (Found seen : found) {
-            String id = seen.identity() == null ? "" : identity(seen).directoryId();
+        for (Contents directoryContents : found) {
+            String id = directoryContents.identity() == null
+                    ? ""
+                    : identity(directoryContents).directoryId();
             if (!identity.directories().containsValue(id)) {
-                empty.add(seen.directory());
-            } else if (byId.put(id, seen.directory()) != null) {
-                throw misplaced(seen.directory(), "is configured twice, with two different paths", known);
+                empty.add(directoryContents.directory());
+            } else if (byId.put(id, directoryContents.directory()) != null) {
+                throw misplaced(directoryContents.directory(), "is configured twice, with two different paths", known);
             }
         }
         List<Path> journals = inOrder(journals(known, identity), layout.allJournals(), true, byId, empty, known);
@@ -381,7 +397,10 @@ final class IdentityCheck {
                 known);
         if (journals.size() != layout.allJournals().size()
                 || data.size() != layout.allData().size()) {
-            throw misplaced(layout.all().get(layout.all().size() - 1), "cannot be matched to a journal or storage directory", known);
+            throw misplaced(
+                    layout.all().get(layout.all().size() - 1),
+                    "cannot be matched to a journal or storage directory",
+                    known);
         }
         return Layout.of(journals, data);
     }
@@ -404,7 +423,7 @@ final class IdentityCheck {
     private List<Path> inOrder(
             List<@Nullable String> ids,
             List<Path> configured,
-            boolean ofJournals,
+            boolean journalRole,
             Map<String, Path> byId,
             Deque<Path> empty,
             Cookie known) {
@@ -418,7 +437,10 @@ final class IdentityCheck {
                     continue;
                 } else if (directory == null) {
                     throw refused(
-                            misplacement(layout.data(), "and the other configured directories are fewer than the bookie had", known)
+                            misplacement(
+                                            layout.data(),
+                                            "and the other configured directories are fewer than the bookie had",
+                                            known)
                                     + "; or, if a directory is lost, let the bookie rejoin without it",
                             List.of("rejoin", bookie.value()));
                 }
@@ -426,9 +448,10 @@ final class IdentityCheck {
                 byId.put(String.valueOf(id), directory);
             }
             if (!configured.contains(directory)) {
-                throw ofJournals
+                throw journalRole
                         ? misplaced(configured.get(0), "does not contain its journal", known)
-                        : misplaced(directory, "is a storage directory, but is configured as a journal directory", known);
+                        : misplaced(
+                                directory, "is a storage directory, but is configured as a journal directory", known);
             }
             found.add(directory);
         }
@@ -436,26 +459,27 @@ final class IdentityCheck {
         return found;
     }
 
-    private Refused misplaced(Path directory, String how, Cookie known) {
-        return refused(misplacement(directory, how, known));
+    private Refused misplaced(Path directory, String problem, Cookie known) {
+        return refused(misplacement(directory, problem, known));
     }
 
-    private String misplacement(Path directory, String how, Cookie known) {
+    private String misplacement(Path directory, String problem, Cookie known) {
         return "directory %s of bookie %s %s; the bookie had its journal in %s and its entries in %s; these directories may be moved, but each must be configured once, in the same role"
-                .formatted(directory, bookie, how, known.journalDirs(), known.ledgerDirs());
+                .formatted(directory, bookie, problem, known.journalDirs(), known.ledgerDirs());
     }
 
-    private BookieIdentity identity(Found seen) {
-        return read(seen, () -> BookieIdentity.decode(Objects.requireNonNull(seen.identity())));
+    private BookieIdentity identity(Contents directoryContents) {
+        return read(
+                directoryContents, () -> BookieIdentity.decode(Objects.requireNonNull(directoryContents.identity())));
     }
 
-    private <T> T read(Found seen, Supplier<T> content) {
+    private <T> T read(Contents directoryContents, Supplier<T> content) {
         try {
             return content.get();
         } catch (MalformedMetadataException unreadable) {
             throw refused(
                     "cannot determine which bookie owns directory %s: %s; mount the right disk, or start with another id and empty directories"
-                            .formatted(seen.directory(), unreadable.getMessage()));
+                            .formatted(directoryContents.directory(), unreadable.getMessage()));
         }
     }
 
@@ -474,7 +498,8 @@ final class IdentityCheck {
     private Refused refused(String message, List<String> command) {
         List<IdentityClaim> claims = new ArrayList<>();
         claims.add(IdentityClaim.ofConfiguration(configured ? bookie : null));
-        found.forEach(seen -> claims.add(IdentityClaim.ofDirectory(seen.directory(), seen.cookie(), seen.identity())));
+        found.forEach(directoryContents -> claims.add(IdentityClaim.ofDirectory(
+                directoryContents.directory(), directoryContents.cookie(), directoryContents.identity())));
         Versioned<Cookie> inMetadata = stored.cookie();
         Versioned<BookieIdentity> known = stored.identity();
         claims.add(IdentityClaim.ofMetadata(
@@ -485,7 +510,7 @@ final class IdentityCheck {
     }
 
     /** Returns the command that starts the bookie that owns the directories, or a new bookie if they are empty. */
-    private List<String> unnamed() {
+    private List<String> startWithoutIdCommand() {
         return configured ? List.of("start", "--set", "bookie.id=") : List.of("start");
     }
 }

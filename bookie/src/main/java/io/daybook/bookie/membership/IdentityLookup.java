@@ -6,8 +6,8 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.BookieException.Refused;
 import io.daybook.bookie.disk.Layout;
-import io.daybook.bookie.membership.DirectoryFiles.Found;
-import io.daybook.bookie.membership.IdentityNodes.Known;
+import io.daybook.bookie.membership.DirectoryFiles.Contents;
+import io.daybook.bookie.membership.IdentityNodes.Stored;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterLayout;
@@ -35,116 +35,117 @@ final class IdentityLookup {
     private static final String PREFIX = "b";
     // An attempt fails only if another new bookie has taken the chosen id, so this limits the number of concurrent
     // creations.
-    private static final int ATTEMPTS_MAX = 1000;
+    private static final int MAX_ATTEMPTS = 1000;
 
     private final Layout layout;
     private final boolean lossAccepted;
-    private final Identity.Places places;
+    private final Identity.Places context;
     private final ClusterLayout cluster;
     private final Loop loop;
     private final List<DirectoryFiles> directories;
 
     /** Signals that another new bookie has taken an id that was free when this bookie chose it. */
-    static final class NameTaken extends RuntimeException {
+    static final class IdTakenException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        NameTaken(BookieId name) {
+        IdTakenException(BookieId name) {
             super("another new bookie has taken the id " + name);
         }
     }
 
-    IdentityLookup(Layout layout, boolean lossAccepted, Identity.Places places) {
+    IdentityLookup(Layout layout, boolean lossAccepted, Identity.Places context) {
         this.layout = layout;
         this.lossAccepted = lossAccepted;
-        this.places = places;
-        this.cluster = places.cluster();
-        this.loop = places.loop();
-        this.directories = DirectoryFiles.of(layout, places);
+        this.context = context;
+        this.cluster = context.cluster();
+        this.loop = context.loop();
+        this.directories = DirectoryFiles.of(layout, context);
     }
 
     /** Implements {@link Identity#establish} for a bookie without a configured id. */
     Promise<Identity> establish() {
-        return Async.on(loop, () -> attempt(ATTEMPTS_MAX));
+        return Async.on(loop, () -> attempt(MAX_ATTEMPTS));
     }
 
     /** Implements {@link Identity#find}. */
     Promise<@Nullable BookieId> find() {
-        return Async.on(loop, () -> DirectoryFiles.look(directories, loop).thenCompose(this::find));
+        return Async.on(
+                loop, () -> DirectoryFiles.readContents(directories, loop).thenCompose(this::find));
     }
 
     private Promise<Identity> attempt(int attempts) {
-        return DirectoryFiles.look(directories, loop)
+        return DirectoryFiles.readContents(directories, loop)
                 .thenCompose(found ->
                         find(found).thenCompose(known -> known == null ? reserve(found) : loop.completed(known)))
-                .thenCompose(name -> new IdentityCheck(name, false, layout, lossAccepted, places).run())
+                .thenCompose(name -> new IdentityCheck(name, false, layout, lossAccepted, context).run())
                 .recoverWith(
-                        NameTaken.class,
+                        IdTakenException.class,
                         taken -> attempts > 1
                                 ? attempt(attempts - 1)
                                 : loop.failed(new Refused(
                                         "cannot choose a bookie id: other new bookies took the chosen id %d times; start the bookie again, or set bookie.id"
-                                                .formatted(ATTEMPTS_MAX))));
+                                                .formatted(MAX_ATTEMPTS))));
     }
-
 
     /**
      * Returns the id that the directories contain. If they contain none, returns the bookie that last used this
      * address, which must have lost its directories (R79).
      */
-    private Promise<@Nullable BookieId> find(List<Found> found) {
-        for (Found seen : found) {
-            BookieId owner = seen.owner();
+    private Promise<@Nullable BookieId> find(List<Contents> found) {
+        for (Contents contents : found) {
+            BookieId owner = contents.owner();
             if (owner != null) {
                 return loop.completed(owner);
             }
         }
-        for (Found seen : found) {
-            BookieIdentity reserved = seen.reserved();
+        for (Contents contents : found) {
+            BookieIdentity reserved = contents.reserved();
             if (reserved != null && Objects.equals(reserved.instanceId(), cluster.instanceId())) {
-                return new IdentityNodes(reserved.bookie(), places)
+                return new IdentityNodes(reserved.bookie(), context)
                         .read()
-                        .thenCompose(known -> isOurs(reserved, known) ? loop.completed(reserved.bookie()) : lastHere());
+                        .thenCompose(known -> isReservationValid(reserved, known)
+                                ? loop.completed(reserved.bookie())
+                                : lastBookieAtAddress());
             }
         }
-        return lastHere();
+        return lastBookieAtAddress();
     }
 
     /**
      * Returns whether a reserved id is still free, or is in the metadata store with the directory that holds the
      * reservation.
      */
-    static boolean isOurs(BookieIdentity reserved, Known known) {
+    static boolean isReservationValid(BookieIdentity reserved, Stored known) {
         return known.identity() == null
                 ? known.cookie() == null
                 : known.identity().value().directories().containsValue(reserved.directoryId());
     }
 
-    private Promise<@Nullable BookieId> lastHere() {
-        HostPort address = places.address();
+    private Promise<@Nullable BookieId> lastBookieAtAddress() {
+        HostPort address = context.address();
         return address == null
                 ? loop.completed(null)
-                : new BookieAddresses(places.store(), cluster)
+                : new BookieAddresses(context.store(), cluster)
                         .at(address, loop)
                         .thenApply(bookies -> bookies.isEmpty() ? null : bookies.get(0));
     }
-
 
     /**
      * Reserves the first id that no bookie has or had. If a directory is not empty, nothing is written, and the
      * {@link IdentityCheck} refuses the start.
      */
-    private Promise<BookieId> reserve(List<Found> found) {
-        return names().thenCompose(taken -> {
+    private Promise<BookieId> reserve(List<Contents> found) {
+        return usedIds().thenCompose(taken -> {
             int number = 1;
             while (taken.contains(PREFIX + number)) {
                 number++;
             }
             BookieId name = new BookieId(PREFIX + number);
-            if (!found.stream().allMatch(Found::untouched)) {
+            if (!found.stream().allMatch(Contents::isUnused)) {
                 return loop.completed(name);
             }
             DirectoryFiles first = directories.get(0);
-            String id = ClusterLayout.randomId(places.entropy());
+            String id = ClusterLayout.randomId(context.entropy());
             BookieIdentity reserved = new BookieIdentity(
                     name, cluster.instanceId(), 1, 0, new TreeMap<>(Map.of(first.name(), id)), false);
             return first.reserve(reserved.encode()).thenApply(written -> name);
@@ -152,15 +153,15 @@ final class IdentityLookup {
     }
 
     /** Returns the ids of all bookies, including decommissioned ones. */
-    private Promise<Set<String>> names() {
-        return new BookieRegistry(places.store(), cluster)
+    private Promise<Set<String>> usedIds() {
+        return new BookieRegistry(context.store(), cluster)
                 .all(loop)
-                .thenCompose(known -> places.store()
+                .thenCompose(known -> context.store()
                         .children(BookieIdentity.root(cluster), loop)
                         .thenApply(earlier -> {
-                            Set<String> names = new TreeSet<>(earlier == null ? List.of() : earlier);
-                            known.forEach(bookie -> names.add(bookie.value()));
-                            return names;
+                            Set<String> usedIds = new TreeSet<>(earlier == null ? List.of() : earlier);
+                            known.forEach(bookie -> usedIds.add(bookie.value()));
+                            return usedIds;
                         }));
     }
 }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to its loop.
  */
 final class IdentityNodes {
-    private static final Set<Kind> OTHERS = Set.of(Kind.NODE_EXISTS, Kind.BAD_VERSION, Kind.NO_NODE);
+    private static final Set<Kind> CONFLICT_KINDS = Set.of(Kind.NODE_EXISTS, Kind.BAD_VERSION, Kind.NO_NODE);
 
     private final BookieId bookie;
     private final MetaStore store;
@@ -38,23 +38,23 @@ final class IdentityNodes {
     private final Loop loop;
 
     /** The two nodes with their versions. A component is null if its node does not exist. */
-    record Known(
+    record Stored(
             @Nullable Versioned<Cookie> cookie, @Nullable Versioned<BookieIdentity> identity) {}
 
-    IdentityNodes(BookieId bookie, Identity.Places places) {
+    IdentityNodes(BookieId bookie, Identity.Places context) {
         this.bookie = bookie;
-        this.store = places.store();
+        this.store = context.store();
         this.writes = new ConditionalWrites(store);
-        this.cookies = new CookieStore(store, places.cluster());
-        this.root = BookieIdentity.root(places.cluster());
-        this.path = BookieIdentity.path(places.cluster(), bookie);
-        this.loop = places.loop();
+        this.cookies = new CookieStore(store, context.cluster());
+        this.root = BookieIdentity.root(context.cluster());
+        this.path = BookieIdentity.path(context.cluster(), bookie);
+        this.loop = context.loop();
     }
 
-    Promise<Known> read() {
+    Promise<Stored> read() {
         return cookies.read(bookie, loop)
                 .thenCompose(cookie -> store.getLinearizable(path, loop)
-                        .thenApply(node -> new Known(
+                        .thenApply(node -> new Stored(
                                 cookie,
                                 node == null
                                         ? null
@@ -62,44 +62,44 @@ final class IdentityNodes {
     }
 
     /** Creates both nodes. Completes with the new nodes, or with null if one of them already exists. */
-    Promise<@Nullable Known> create(Cookie cookie, BookieIdentity identity) {
+    Promise<@Nullable Stored> create(Cookie cookie, BookieIdentity identity) {
         byte[] data = identity.encode();
         List<Op> nodes = List.of(
                 new Op.Create(cookies.path(bookie), cookie.encode(), Mode.PERSISTENT),
                 new Op.Create(path, data, Mode.PERSISTENT));
         return cookies.prepare(loop)
-                .thenCompose(made -> writes.ensure(root, loop))
-                .thenCompose(made -> write(nodes, data))
+                .thenCompose(prepared -> writes.ensure(root, loop))
+                .thenCompose(prepared -> write(nodes, data))
                 .thenApply(written ->
-                        written ? new Known(new Versioned<>(cookie, 0), new Versioned<>(identity, 0)) : null);
+                        written ? new Stored(new Versioned<>(cookie, 0), new Versioned<>(identity, 0)) : null);
     }
 
     /**
      * Replaces the identity, and the cookie if it differs, with a compare-and-set against {@code known}. Completes with
      * the new nodes, or fails with {@link Refused} if another process has changed them.
      */
-    Promise<Known> replace(Known known, Cookie cookie, BookieIdentity identity) {
+    Promise<Stored> replace(Stored known, Cookie cookie, BookieIdentity identity) {
         Versioned<Cookie> oldCookie = Objects.requireNonNull(known.cookie());
         Versioned<BookieIdentity> oldIdentity = Objects.requireNonNull(known.identity());
         byte[] data = identity.encode();
-        boolean moved = !oldCookie.value().equals(cookie);
+        boolean cookieChanged = !oldCookie.value().equals(cookie);
         List<Op> nodes = List.of(
                 new Op.Set(path, data, oldIdentity.version()),
-                moved
+                cookieChanged
                         ? new Op.Set(cookies.path(bookie), cookie.encode(), oldCookie.version())
                         : new Op.CheckVersion(cookies.path(bookie), oldCookie.version()));
         return write(nodes, data).thenApply(written -> {
             if (!written) {
-                throw taken();
+                throw concurrentChange();
             }
-            return new Known(
-                    new Versioned<>(cookie, oldCookie.version() + (moved ? 1 : 0)),
+            return new Stored(
+                    new Versioned<>(cookie, oldCookie.version() + (cookieChanged ? 1 : 0)),
                     new Versioned<>(identity, oldIdentity.version() + 1));
         });
     }
 
     /** Returns the failure for nodes that another process has created or changed since they were read. */
-    Refused taken() {
+    Refused concurrentChange() {
         return new Refused(
                 "another process is creating or changing bookie %s at the same time; give each bookie its own id"
                         .formatted(bookie));
@@ -111,6 +111,7 @@ final class IdentityNodes {
                 .thenApply(written -> true)
                 .recoverWith(
                         MetaException.class,
-                        failure -> OTHERS.contains(failure.kind()) ? loop.completed(false) : loop.failed(failure));
+                        failure ->
+                                CONFLICT_KINDS.contains(failure.kind()) ? loop.completed(false) : loop.failed(failure));
     }
 }

@@ -3,9 +3,9 @@ package io.daybook.bookie.membership;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.bookie.disk.Layout;
-import io.daybook.bookie.membership.DirectoryFiles.Found;
+import io.daybook.bookie.membership.DirectoryFiles.Contents;
 import io.daybook.bookie.membership.HeartbeatFiles.Saved;
-import io.daybook.bookie.membership.IdentityNodes.Known;
+import io.daybook.bookie.membership.IdentityNodes.Stored;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.Heartbeats;
@@ -37,29 +37,29 @@ final class IdentityRestore {
 
     private final BookieId bookie;
     private final Layout layout;
-    private final Identity.Places places;
+    private final Identity.Places context;
     private final IdentityNodes nodes;
     private final Loop loop;
 
     private record Directory(Cookie cookie, BookieIdentity identity) {}
 
-    IdentityRestore(BookieId bookie, Layout layout, Identity.Places places) {
+    IdentityRestore(BookieId bookie, Layout layout, Identity.Places context) {
         this.bookie = bookie;
         this.layout = layout;
-        this.places = places;
-        this.nodes = new IdentityNodes(bookie, places);
-        this.loop = places.loop();
+        this.context = context;
+        this.nodes = new IdentityNodes(bookie, context);
+        this.loop = context.loop();
     }
 
     Promise<Void> run() {
-        return new HeartbeatFiles(layout, places.disk(), loop).read().thenCompose(saved -> {
+        return new HeartbeatFiles(layout, context.disk(), loop).read().thenCompose(saved -> {
             if (saved == null) {
                 return loop.completed(null);
             }
-            return new Heartbeats(places.store(), places.cluster())
+            return new Heartbeats(context.store(), context.cluster())
                     .read(bookie, loop)
                     .thenCompose(
-                            stored -> wentBack(saved, stored) ? restore(saved.incarnation()) : loop.completed(null));
+                            stored -> wasRestored(saved, stored) ? restore(saved.incarnation()) : loop.completed(null));
         });
     }
 
@@ -67,7 +67,7 @@ final class IdentityRestore {
      * Returns whether the metadata has lost the saved heartbeat. A heartbeat of another lineage does not count: it
      * belongs to a new bookie that was given this id after the restore.
      */
-    private static boolean wentBack(Saved saved, @Nullable Versioned<Heartbeat> stored) {
+    private static boolean wasRestored(Saved saved, @Nullable Versioned<Heartbeat> stored) {
         return stored == null
                 || (stored.value().lineage() == saved.heartbeat().lineage()
                         && stored.value().sequence() < saved.heartbeat().sequence());
@@ -80,15 +80,18 @@ final class IdentityRestore {
      *     because it is ahead while a loss is being handled.
      */
     Promise<Void> restore(long incarnation) {
-        return DirectoryFiles.look(DirectoryFiles.of(layout, places), loop).thenCompose(found -> {
-            List<Directory> own = ownDirectories(found);
-            return own.isEmpty()
-                    ? loop.completed(null)
-                    : nodes.read().thenCompose(known -> write(known, own.get(0).cookie(), rebuild(own, incarnation)));
-        });
+        return DirectoryFiles.readContents(DirectoryFiles.of(layout, context), loop)
+                .thenCompose(found -> {
+                    List<Directory> own = ownDirectories(found);
+                    return own.isEmpty()
+                            ? loop.completed(null)
+                            : nodes.read()
+                                    .thenCompose(
+                                            known -> write(known, own.get(0).cookie(), rebuild(own, incarnation)));
+                });
     }
 
-    private Promise<Void> write(Known known, Cookie cookie, BookieIdentity rebuilt) {
+    private Promise<Void> write(Stored known, Cookie cookie, BookieIdentity rebuilt) {
         Promise<?> write;
         if (known.cookie() == null && known.identity() == null) {
             write = nodes.create(cookie, rebuilt);
@@ -113,20 +116,20 @@ final class IdentityRestore {
     }
 
     /** Returns the directories that belong to this bookie and cluster, the newest first. */
-    private List<Directory> ownDirectories(List<Found> found) {
+    private List<Directory> ownDirectories(List<Contents> found) {
         List<Directory> own = new ArrayList<>();
-        for (Found seen : found) {
-            byte[] cookie = seen.cookie();
-            byte[] identity = seen.identity();
+        for (Contents contents : found) {
+            byte[] cookie = contents.cookie();
+            byte[] identity = contents.identity();
             try {
                 if (cookie != null && identity != null) {
                     own.add(new Directory(Cookie.decode(cookie), BookieIdentity.decode(identity)));
                 }
             } catch (MalformedMetadataException unreadable) {
-                LOG.warn("cannot read the identity of directory {}: {}", seen.directory(), unreadable.getMessage());
+                LOG.warn("cannot read the identity of directory {}: {}", contents.directory(), unreadable.getMessage());
             }
         }
-        String instance = places.cluster().instanceId();
+        String instance = context.cluster().instanceId();
         return own.stream()
                 .filter(directory -> directory.identity().bookie().equals(bookie)
                         && instance != null
@@ -154,7 +157,7 @@ final class IdentityRestore {
             paths.addAll(cookie.journalDirs());
         }
         // A missing directory gets an id that no directory has, so that it counts as lost.
-        paths.forEach(path -> ids.computeIfAbsent(path, missing -> ClusterLayout.randomId(places.entropy())));
-        return new BookieIdentity(bookie, places.cluster().instanceId(), incarnation, generation, ids, true);
+        paths.forEach(path -> ids.computeIfAbsent(path, missing -> ClusterLayout.randomId(context.entropy())));
+        return new BookieIdentity(bookie, context.cluster().instanceId(), incarnation, generation, ids, true);
     }
 }

@@ -35,7 +35,7 @@ final class Auditor {
     private static final Duration RETRY_BACKOFF = Duration.ofSeconds(5);
 
     private final BookieRegistry registry;
-    private final RepairSettings repairSwitch;
+    private final RepairSettings settings;
     private final RepairConfig config;
     private final Loop loop;
     private final PeriodicTask rounds;
@@ -52,7 +52,7 @@ final class Auditor {
     Auditor(RepairAccess access, RepairConfig config) {
         RepairMarks marks = new RepairMarks(access.store(), access.store().cluster());
         this.registry = access.registry();
-        this.repairSwitch = new RepairSettings(access.store(), access.store().cluster());
+        this.settings = new RepairSettings(access.store(), access.store().cluster());
         this.config = config;
         this.loop = access.home().loop();
         this.rounds = new PeriodicTask(loop, "the audit of ledgers", () -> untilNextRound, this::runRound);
@@ -64,7 +64,7 @@ final class Auditor {
         this.watches = List.of(
                 registry.watch(this::onMembership, loop),
                 access.home().metadata().hints().watch(rounds::trigger, loop),
-                repairSwitch.watch(rounds::trigger, loop));
+                settings.watch(rounds::trigger, loop));
         onMembership();
     }
 
@@ -84,12 +84,11 @@ final class Auditor {
 
     private Promise<Void> runRound() {
         untilNextRound = RETRY_BACKOFF;
-        return repairSwitch
-                .isEnabled(loop)
+        return settings.isEnabled(loop)
                 .thenCompose(on -> {
-                    patrol.allow(on);
+                    patrol.setEnabled(on);
                     return on
-                            ? repairSwitch.delay(config.lostAfter(), loop).thenCompose(this::audit)
+                            ? settings.delay(config.lostAfter(), loop).thenCompose(this::audit)
                             : loop.completed(INTERVAL);
                 })
                 .thenAccept(due -> untilNextRound = due.compareTo(INTERVAL) < 0 ? due : INTERVAL);

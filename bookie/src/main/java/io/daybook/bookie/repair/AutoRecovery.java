@@ -97,8 +97,8 @@ public final class AutoRecovery implements AutoCloseable {
 
     /** Returns what this bookie has repaired since it started. */
     public RepairProgress progress() {
-        Replicator working = replicator;
-        return working == null ? RepairProgress.NONE : working.progress();
+        Replicator current = replicator;
+        return current == null ? RepairProgress.NONE : current.progress();
     }
 
     /**
@@ -109,9 +109,9 @@ public final class AutoRecovery implements AutoCloseable {
     public void close() {
         loop.run(() -> {
             startup.close();
-            Replicator working = replicator;
-            if (working != null) {
-                working.close();
+            Replicator current = replicator;
+            if (current != null) {
+                current.close();
             }
             if (auditor != null) {
                 auditor.close();
@@ -151,15 +151,15 @@ public final class AutoRecovery implements AutoCloseable {
         downBookies = new DownBookiesGauge(opened.registry(), metrics.downBookies, loop);
         replicator = new Replicator(opened, bookie, config, entropy, metrics);
         election = new AuditorElection(
-                opened.store(), opened.store().cluster(), bookie, loop, yes -> elected(opened, yes));
+                opened.store(), opened.store().cluster(), bookie, loop, leader -> onLeadershipChange(opened, leader));
     }
 
-    private void elected(RepairAccess opened, boolean yes) {
-        LOG.info("bookie {} is {} the auditor of the cluster", bookie, yes ? "now" : "no longer");
+    private void onLeadershipChange(RepairAccess opened, boolean leader) {
+        LOG.info("bookie {} is {} the auditor of the cluster", bookie, leader ? "now" : "no longer");
         if (auditor != null) {
             auditor.close();
         }
-        metrics.auditor.set(yes ? 1 : 0);
-        auditor = yes ? new Auditor(opened, config) : null;
+        metrics.auditor.set(leader ? 1 : 0);
+        auditor = leader ? new Auditor(opened, config) : null;
     }
 }

@@ -60,7 +60,7 @@ final class BookieAudit {
 
     private final SameClusterStore metadata;
     private final BookieStateStore<AuditState> store;
-    private final OperatorCommandStore orders;
+    private final OperatorCommandStore commandStore;
     private final RepairMarks marks;
     private final LedgerIndex ledgers;
     private final BooleanSupplier elected;
@@ -70,7 +70,7 @@ final class BookieAudit {
     private final Map<BookieId, AuditState> states = new TreeMap<>();
 
     /** Bookies that have been registered, and may have received copies that are not in the {@link LedgerIndex} yet. */
-    private final Set<BookieId> seen = new TreeSet<>();
+    private final Set<BookieId> knownBookies = new TreeSet<>();
 
     /** For each bookie that is down, the time up to which its downtime has been counted. */
     private final Map<BookieId, Long> countedNanos = new TreeMap<>();
@@ -83,7 +83,8 @@ final class BookieAudit {
     BookieAudit(RepairAccess access, RepairMarks marks, LedgerIndex ledgers, BooleanSupplier elected) {
         this.metadata = access.store();
         this.store = AuditState.in(access.store(), access.store().cluster());
-        this.orders = new OperatorCommandStore(access.store(), access.store().cluster());
+        this.commandStore =
+                new OperatorCommandStore(access.store(), access.store().cluster());
         this.marks = marks;
         this.ledgers = ledgers;
         this.elected = elected;
@@ -91,8 +92,8 @@ final class BookieAudit {
     }
 
     void onMembership(Membership members) {
-        seen.addAll(members.writable().keySet());
-        seen.addAll(members.readOnly().keySet());
+        knownBookies.addAll(members.writable().keySet());
+        knownBookies.addAll(members.readOnly().keySet());
         // The downtime starts from zero again after a bookie has been up, however briefly.
         countedNanos.keySet().removeIf(bookie -> members.find(bookie) != null);
     }
@@ -104,7 +105,7 @@ final class BookieAudit {
      */
     Promise<Duration> run(Membership members, Versioned<Duration> lostAfter, boolean indexIsFresh) {
         onMembership(members);
-        Set<BookieId> bookies = new TreeSet<>(seen);
+        Set<BookieId> bookies = new TreeSet<>(knownBookies);
         bookies.addAll(ledgers.bookies());
         Round round = new Round(lostAfter, indexIsFresh);
         return Async.forEachWhile(
@@ -257,7 +258,7 @@ final class BookieAudit {
 
     /** Stops auditing a bookie that no ledger uses, until it registers again or appears in a ledger's metadata. */
     private void forget(BookieId bookie) {
-        seen.remove(bookie);
+        knownBookies.remove(bookie);
         states.remove(bookie);
         countedNanos.remove(bookie);
         markedNanos.remove(bookie);
@@ -270,12 +271,16 @@ final class BookieAudit {
     }
 
     private Promise<Duration> maintenanceLeft(BookieId bookie) {
-        return orders.read(bookie, loop)
+        return commandStore
+                .read(bookie, loop)
                 .recover(MalformedMetadataException.class, failure -> {
-                    LOG.warn("ignoring the unreadable operator commands for bookie {}: {}", bookie, failure.getMessage());
+                    LOG.warn(
+                            "ignoring the unreadable operator commands for bookie {}: {}",
+                            bookie,
+                            failure.getMessage());
                     return OperatorCommands.NONE;
                 })
-                .thenCompose(ordered -> timeUntil(ordered.maintenanceUntilMillis()));
+                .thenCompose(commands -> timeUntil(commands.maintenanceUntilMillis()));
     }
 
     /**
@@ -296,7 +301,10 @@ final class BookieAudit {
         }
         return store.read(bookie, loop)
                 .recover(MalformedMetadataException.class, failure -> {
-                    LOG.warn("the audit state of bookie {} is unreadable and is reset: {}", bookie, failure.getMessage());
+                    LOG.warn(
+                            "the audit state of bookie {} is unreadable and is reset: {}",
+                            bookie,
+                            failure.getMessage());
                     return AuditState.up(AuditState.FIRST_INCARNATION);
                 })
                 .thenApply(state -> {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CopyAudit {
     /** The maximum number of checks of a ledger that has problems and whose metadata changes during each check. */
-    private static final int ATTEMPTS_MAX = 3;
+    private static final int MAX_ATTEMPTS = 3;
 
     private final ClientLoop client;
     private final RepairMarks marks;
@@ -189,7 +189,7 @@ public final class CopyAudit {
 
     private <T> Promise<@Nullable T> check(
             LedgerId ledger, Function<LedgerMetadata, Promise<T>> check, Predicate<T> isClean) {
-        return Async.on(loop, () -> check(ledger, check, isClean, ATTEMPTS_MAX));
+        return Async.on(loop, () -> check(ledger, check, isClean, MAX_ATTEMPTS));
     }
 
     /**

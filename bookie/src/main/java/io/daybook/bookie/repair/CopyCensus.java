@@ -32,7 +32,7 @@ final class CopyCensus {
 
     private final SortedMap<BookieId, EntryList> lists = new TreeMap<>();
     private final SortedMap<BookieId, Long> damaged = new TreeMap<>();
-    private final SortedMap<BookieId, String> silent = new TreeMap<>();
+    private final SortedMap<BookieId, String> unchecked = new TreeMap<>();
     private final SortedSet<BookieId> suspect = new TreeSet<>();
 
     CopyCensus(ClientLoop client, LedgerId ledger, LedgerMetadata metadata) {
@@ -46,18 +46,18 @@ final class CopyCensus {
 
     /** Counts the missing copies from the bookies' lists of entries, without reading any entry. */
     Promise<Copies> list(boolean partsOnly) {
-        return askForLists(partsOnly).thenApply(done -> result());
+        return fetchLists(partsOnly).thenApply(done -> result());
     }
 
     /** Counts the missing copies, and reads every listed copy to count the damaged ones. */
     Promise<Copies> verify() {
-        return askForLists(false)
+        return fetchLists(false)
                 .thenCompose(done ->
                         Async.forEach(loop, lists.entrySet(), 1, list -> verify(list.getKey(), list.getValue())))
                 .thenApply(done -> result());
     }
 
-    private Promise<Void> askForLists(boolean partsOnly) {
+    private Promise<Void> fetchLists(boolean partsOnly) {
         SortedSet<BookieId> bookies = new TreeSet<>();
         metadata.fragments().forEach(fragment -> bookies.addAll(fragment.bookies()));
         long end = EntrySpan.sealedEntries(metadata);
@@ -65,17 +65,18 @@ final class CopyCensus {
                 loop,
                 bookies,
                 1,
-                bookie -> EntryList.ask(client, ledger, bookie, end, partsOnly).thenAccept(list -> {
-                    String silence = list.silence();
-                    if (silence == null) {
-                        lists.put(bookie, list);
-                    } else {
-                        silent.put(bookie, silence);
-                    }
-                    if (list.suspect()) {
-                        suspect.add(bookie);
-                    }
-                }));
+                bookie -> EntryList.fetch(client, ledger, bookie, end, partsOnly)
+                        .thenAccept(list -> {
+                            String problem = list.problem();
+                            if (problem == null) {
+                                lists.put(bookie, list);
+                            } else {
+                                unchecked.put(bookie, problem);
+                            }
+                            if (list.suspect()) {
+                                suspect.add(bookie);
+                            }
+                        }));
     }
 
     private Promise<Void> verify(BookieId bookie, EntryList list) {
@@ -104,7 +105,7 @@ final class CopyCensus {
                 loop,
                 span,
                 CopyReader.PARALLELISM,
-                () -> slot >= 0 && !silent.containsKey(bookie),
+                () -> slot >= 0 && !unchecked.containsKey(bookie),
                 entry -> metadata.replication().holds(slot, entry) && wanted.test(entry)
                         ? reader.read(bookie, entry).thenAccept(copy -> count(bookie, copy, listed))
                         : loop.completed(null));
@@ -112,7 +113,7 @@ final class CopyCensus {
 
     private void count(BookieId bookie, CopyReader.Copy copy, boolean listed) {
         if (copy.state() == State.UNAVAILABLE) {
-            silent.put(bookie, copy.problem());
+            unchecked.put(bookie, copy.problem());
         } else if (copy.state() != State.VALID && (listed || copy.state() != State.ABSENT)) {
             damaged.merge(bookie, 1L, Long::sum);
         }
@@ -128,7 +129,7 @@ final class CopyCensus {
                 missing.put(bookie, count);
             }
         });
-        return new Copies(ledger, EntrySpan.sealedEntries(metadata), missing, damaged, silent, suspect);
+        return new Copies(ledger, EntrySpan.sealedEntries(metadata), missing, damaged, unchecked, suspect);
     }
 
     private long countMissing(BookieId bookie, EntryList list, EntrySpan span) {

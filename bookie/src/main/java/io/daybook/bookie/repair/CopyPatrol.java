@@ -30,9 +30,9 @@ import org.slf4j.event.Level;
  */
 final class CopyPatrol {
     private static final Logger LOG = LoggerFactory.getLogger(CopyPatrol.class);
-    private static final Duration ROUND = Duration.ofDays(7);
+    private static final Duration RECHECK_INTERVAL = Duration.ofDays(7);
     private static final Duration RETRY_BACKOFF = Duration.ofMinutes(5);
-    private static final Duration BETWEEN_LEDGERS = Duration.ofMillis(20);
+    private static final Duration DELAY_BETWEEN_LEDGERS = Duration.ofMillis(20);
 
     private final CopyAudit audit;
     private final RepairMarks marks;
@@ -43,14 +43,14 @@ final class CopyPatrol {
     private LedgerSet inconclusive = new LedgerSet();
     private LedgerSet complete = new LedgerSet();
     private long roundStartNanos;
-    private boolean allowed;
+    private boolean enabled;
 
     CopyPatrol(RepairAccess access, RepairMarks marks) {
         this.audit = new CopyAudit(access);
         this.marks = marks;
         this.loop = access.home().loop();
         this.roundStartNanos = loop.clock().nanos();
-        this.checks = new PeriodicTask(loop, "the check of copies", ROUND, this::checkNext);
+        this.checks = new PeriodicTask(loop, "the check of copies", RECHECK_INTERVAL, this::checkNext);
         // A request can fail without any change of the registry, for example on a broken connection.
         this.retries = new PeriodicTask(loop, "the retry of inconclusive checks", RETRY_BACKOFF, () -> {
             retryInconclusive();
@@ -59,8 +59,8 @@ final class CopyPatrol {
     }
 
     /** Sets whether repair is switched on. */
-    void allow(boolean on) {
-        allowed = on;
+    void setEnabled(boolean on) {
+        enabled = on;
         checks.trigger();
     }
 
@@ -71,7 +71,7 @@ final class CopyPatrol {
                 || !DamagedEntries.of(metadata).isEmpty()) {
             return;
         }
-        if (loop.clock().nanos() - roundStartNanos >= ROUND.toNanos()) {
+        if (loop.clock().nanos() - roundStartNanos >= RECHECK_INTERVAL.toNanos()) {
             complete = new LedgerSet();
             roundStartNanos = loop.clock().nanos();
         }
@@ -99,7 +99,7 @@ final class CopyPatrol {
     }
 
     private Promise<Void> checkNext() {
-        if (!allowed || pending.isEmpty()) {
+        if (!enabled || pending.isEmpty()) {
             return loop.completed(null);
         }
         LedgerId ledger = new LedgerId(pending.last());
@@ -110,7 +110,7 @@ final class CopyPatrol {
                     retryLater(ledger);
                     return null;
                 })
-                .thenCompose(done -> Async.delay(loop, BETWEEN_LEDGERS))
+                .thenCompose(done -> Async.delay(loop, DELAY_BETWEEN_LEDGERS))
                 .thenRun(checks::trigger);
     }
 

@@ -34,7 +34,7 @@ final class CopySearch {
     private final LedgerId ledger;
     private final LedgerMetadata metadata;
     private final Replication replication;
-    private final @Nullable BookieId without;
+    private final @Nullable BookieId excluded;
     private final LongPredicate knownLost;
     private final CopyReader reader;
 
@@ -50,16 +50,16 @@ final class CopySearch {
     /**
      * Creates a search.
      *
-     * @param without a bookie whose copies do not count. Only the entries that it should store are searched. If null,
+     * @param excluded a bookie whose copies do not count. Only the entries that it should store are searched. If null,
      *     all entries of sealed fragments are searched.
      */
-    CopySearch(ClientLoop client, LedgerId ledger, LedgerMetadata metadata, @Nullable BookieId without) {
+    CopySearch(ClientLoop client, LedgerId ledger, LedgerMetadata metadata, @Nullable BookieId excluded) {
         this.client = client;
         this.loop = client.loop();
         this.ledger = ledger;
         this.metadata = metadata;
         this.replication = metadata.replication();
-        this.without = without;
+        this.excluded = excluded;
         this.knownLost = DamagedEntries.lostIn(metadata);
         this.reader = new CopyReader(client, ledger, metadata);
     }
@@ -76,7 +76,7 @@ final class CopySearch {
             return loop.completed(null);
         }
         List<BookieId> others = fragment.bookies().stream()
-                .filter(bookie -> !bookie.equals(without))
+                .filter(bookie -> !bookie.equals(excluded))
                 .toList();
         return Async.forEach(loop, others, 1, this::findLastEntry)
                 .thenCompose(done -> search(new EntrySpan(fragment, lastEntry + 1), false));
@@ -90,9 +90,9 @@ final class CopySearch {
                 return loop.<Void>completed(null);
             }
             // A suspect bookie returns its last entry too, but refuses to list entries.
-            return EntryList.ask(client, ledger, bookie, last.entry() + 1, false)
+            return EntryList.fetch(client, ledger, bookie, last.entry() + 1, false)
                     .thenAccept(list -> {
-                        if (list.silence() != null) {
+                        if (list.problem() != null) {
                             uncertain.add(bookie);
                         }
                     });
@@ -101,13 +101,13 @@ final class CopySearch {
 
     private boolean searchesOpenFragment() {
         return !metadata.closed()
-                && without != null
-                && metadata.lastFragment().bookies().contains(without);
+                && excluded != null
+                && metadata.lastFragment().bookies().contains(excluded);
     }
 
     private Promise<Void> search(EntrySpan span, boolean sealed) {
         Fragment fragment = span.fragment();
-        if (without != null && !fragment.bookies().contains(without)) {
+        if (excluded != null && !fragment.bookies().contains(excluded)) {
             return loop.completed(null);
         }
         return Async.forEach(loop, span, CopyReader.PARALLELISM, entry -> {
@@ -115,7 +115,7 @@ final class CopySearch {
             for (int i = 0; i < replication.writeQuorum(); i++) {
                 writeSet.add(fragment.bookies().get(replication.slot(entry, i)));
             }
-            boolean wanted = (without == null || writeSet.remove(without)) && !knownLost.test(entry);
+            boolean wanted = (excluded == null || writeSet.remove(excluded)) && !knownLost.test(entry);
             return wanted ? search(entry, writeSet, sealed, new TreeSet<>()) : loop.completed(null);
         });
     }
@@ -127,7 +127,7 @@ final class CopySearch {
     private Promise<Void> search(long entry, List<BookieId> bookies, boolean exists, Set<String> problems) {
         if (bookies.isEmpty()) {
             if (exists) {
-                String none = without == null ? "no bookie has them" : "no other bookie has them";
+                String none = excluded == null ? "no bookie has them" : "no other bookie has them";
                 String reason = problems.isEmpty() ? none : String.join(", ", problems);
                 unreadableByReason
                         .computeIfAbsent(reason, first -> new EntryRanges(1))
@@ -188,8 +188,8 @@ final class CopySearch {
             boolean searched = false;
             for (int i = 0; i < replication.writeQuorum(); i++) {
                 BookieId bookie = ensemble.get(replication.slot(entry, i));
-                searched |= bookie.equals(without);
-                unknown += bookie.equals(without) || uncertain.contains(bookie) ? 1 : 0;
+                searched |= bookie.equals(excluded);
+                unknown += bookie.equals(excluded) || uncertain.contains(bookie) ? 1 : 0;
             }
             if (searched && unknown >= replication.ackQuorum()) {
                 return false;

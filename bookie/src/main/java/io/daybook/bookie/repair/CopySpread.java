@@ -27,15 +27,15 @@ final class CopySpread {
      * Returns a move that makes the write sets span more failure domains. Returns null if there is no such move, or if
      * a bookie of the fragment is not registered. Must be called on the loop of {@code client}.
      */
-    static @Nullable Move better(Replication replication, Fragment fragment, ClientLoop home) {
-        Candidates candidates = home.candidates();
+    static @Nullable Move findImprovement(Replication replication, Fragment fragment, ClientLoop client) {
+        Candidates candidates = client.candidates();
         List<BookieId> members = fragment.bookies();
         int spread = spread(replication, members, candidates);
-        if (spread >= best(replication, candidates) || !members.stream().allMatch(candidates::registered)) {
+        if (spread >= maxSpread(replication, candidates) || !members.stream().allMatch(candidates::registered)) {
             return null;
         }
         for (int slot = 0; slot < members.size(); slot++) {
-            Choice choice = home.replacements(replication, members, List.of(slot));
+            Choice choice = client.replacements(replication, members, List.of(slot));
             if (choice.complete()) {
                 List<BookieId> next = new ArrayList<>(members);
                 next.set(slot, choice.bookies().get(0));
@@ -62,7 +62,7 @@ final class CopySpread {
     }
 
     /** Returns the highest spread that the failure domains of the writable bookies allow. */
-    private static int best(Replication replication, Candidates candidates) {
+    private static int maxSpread(Replication replication, Candidates candidates) {
         FailureDomain kind = WidestPlacement.domain(candidates);
         long domains = candidates.writable().stream()
                 .map(bookie -> candidates.topology().domain(bookie, kind))

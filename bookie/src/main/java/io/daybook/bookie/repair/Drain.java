@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Drain {
     private static final long MARK_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final int EXAMPLES_MAX = 5;
+    private static final int MAX_EXAMPLES = 5;
 
     private final RepairMarks marks;
     private final LedgersByBookie ledgers;
@@ -79,15 +79,15 @@ public final class Drain {
      * @param bytes the total length of the closed ledgers, which is an upper bound of their payload on the bookie
      * @param bookiesNeeded the largest ensemble size among the ledgers
      * @param certain false if the metadata of some ledgers is unreadable, so that they may be on the bookie too
-     * @param openOne one of the open ledgers, or null if there is none
+     * @param openLedger one of the open ledgers, or null if there is none
      */
-    public record Left(
+    public record Remaining(
             int ledgers,
             int open,
             long bytes,
             int bookiesNeeded,
             boolean certain,
-            @Nullable LedgerId openOne) {}
+            @Nullable LedgerId openLedger) {}
 
     /**
      * A ledger whose metadata still lists the bookie.
@@ -104,7 +104,7 @@ public final class Drain {
                 () -> Async.map(
                         loop,
                         List.copyOf(examples.entrySet()),
-                        EXAMPLES_MAX,
+                        MAX_EXAMPLES,
                         example -> marks.read(example.getKey(), loop)
                                 .thenApply(mark -> new Pending(
                                         example.getKey(),
@@ -123,8 +123,8 @@ public final class Drain {
     }
 
     /** Finds the ledgers that are still on the bookie, and marks them for repair unless {@code dryRun} is set. */
-    public Promise<Left> step(boolean dryRun) {
-        return Async.on(loop, () -> look(dryRun));
+    public Promise<Remaining> step(boolean dryRun) {
+        return Async.on(loop, () -> scanAndMark(dryRun));
     }
 
     /**
@@ -141,7 +141,7 @@ public final class Drain {
                                         .count()));
     }
 
-    private Promise<Left> look(boolean dryRun) {
+    private Promise<Remaining> scanAndMark(boolean dryRun) {
         if (loop.clock().nanos() - markedNanos > MARK_AGAIN_NANOS) {
             // Marks all ledgers again, because another process may have withdrawn marks.
             marked = new LedgerSet();
@@ -150,25 +150,26 @@ public final class Drain {
         examples = new TreeMap<>();
         int[] counts = {0, 0, 0};
         long[] bytes = {0};
-        @Nullable LedgerId[] openOne = {null};
-        return ledgers.refresh((ledger, record) -> loop.completed(true))
+        @Nullable LedgerId[] openLedger = {null};
+        return ledgers.refresh((ledger, metadata) -> loop.completed(true))
                 .thenCompose(read -> ledgers.forEachLedgerOn(
                         bookie,
-                        (ledger, record) -> {
+                        (ledger, metadata) -> {
                             counts[0]++;
-                            if (examples.size() < EXAMPLES_MAX) {
-                                examples.put(ledger, record);
+                            if (examples.size() < MAX_EXAMPLES) {
+                                examples.put(ledger, metadata);
                             }
-                            if (!record.closed()) {
+                            if (!metadata.closed()) {
                                 counts[1]++;
-                                openOne[0] = ledger;
+                                openLedger[0] = ledger;
                             }
-                            counts[2] = Math.max(counts[2], record.replication().ensemble());
-                            bytes[0] += record.closed() ? record.length() : 0;
-                            if (dryRun || marked.contains(ledger.value()) || !movable(record)) {
+                            counts[2] =
+                                    Math.max(counts[2], metadata.replication().ensemble());
+                            bytes[0] += metadata.closed() ? metadata.length() : 0;
+                            if (dryRun || marked.contains(ledger.value()) || !isMovable(metadata)) {
                                 return loop.completed(true);
                             }
-                            if (record.closed()) {
+                            if (metadata.closed()) {
                                 marked.add(ledger.value());
                             }
                             long now = loop.clock().millis();
@@ -176,17 +177,17 @@ public final class Drain {
                                     .thenApply(done -> true);
                         },
                         () -> true))
-                .thenApply(all ->
-                        new Left(counts[0], counts[1], bytes[0], counts[2], !ledgers.hasUnreadable(), openOne[0]));
+                .thenApply(all -> new Remaining(
+                        counts[0], counts[1], bytes[0], counts[2], !ledgers.hasUnreadable(), openLedger[0]));
     }
 
     /**
      * Returns whether marking the ledger has any effect now. The last fragment of an open ledger is moved only if the
      * bookie is lost.
      */
-    private boolean movable(LedgerMetadata record) {
-        List<Fragment> fragments = record.fragments();
-        return record.closed()
+    private boolean isMovable(LedgerMetadata metadata) {
+        List<Fragment> fragments = metadata.fragments();
+        return metadata.closed()
                 || reason == RepairReason.GONE
                 || fragments.subList(0, fragments.size() - 1).stream()
                         .anyMatch(earlier -> earlier.bookies().contains(bookie));

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntryList {
     /** The number of entry ids that one request covers. */
-    static final long PART = 1 << 20;
+    static final long PART_SIZE = 1 << 20;
 
     private static final Duration DELAY_BETWEEN_PARTS = Duration.ofMillis(20);
 
     private final long partSize;
     private final List<AvailabilityOfEntries> parts = new ArrayList<>();
-    private @Nullable String silence;
+    private @Nullable String problem;
     private boolean suspect;
 
     private EntryList(long partSize) {
@@ -40,62 +40,62 @@ final class EntryList {
     }
 
     /**
-     * Requests the list from {@code bookie}. The promise never fails; see {@link #silence}.
+     * Requests the list from {@code bookie}. The promise never fails; see {@link #problem}.
      *
      * @param end the id after the last entry that the caller needs
      * @param partsOnly whether to skip the request if the bookie would list a large ledger in a single response
      */
-    static Promise<EntryList> ask(ClientLoop home, LedgerId ledger, BookieId bookie, long end, boolean partsOnly) {
-        boolean parted = end > PART && home.listsParts(bookie);
+    static Promise<EntryList> fetch(ClientLoop client, LedgerId ledger, BookieId bookie, long end, boolean partsOnly) {
+        boolean inParts = end > PART_SIZE && client.listsParts(bookie);
 
-        EntryList list = new EntryList(parted ? PART : Long.MAX_VALUE);
-        if (partsOnly && end > PART && !parted) {
-            list.silence = "is not registered, or cannot list a large ledger in parts";
-            return home.loop().completed(list);
+        EntryList list = new EntryList(inParts ? PART_SIZE : Long.MAX_VALUE);
+        if (partsOnly && end > PART_SIZE && !inParts) {
+            list.problem = "is not registered, or cannot list a large ledger in parts";
+            return client.loop().completed(list);
         }
-        return list.fetchNextPart(home, ledger, bookie, end);
+        return list.fetchNextPart(client, ledger, bookie, end);
     }
 
-    private Promise<EntryList> fetchNextPart(ClientLoop home, LedgerId ledger, BookieId bookie, long end) {
-        Loop loop = home.loop();
+    private Promise<EntryList> fetchNextPart(ClientLoop client, LedgerId ledger, BookieId bookie, long end) {
+        Loop loop = client.loop();
         long first = parts.size() * partSize;
         Request part = partSize == Long.MAX_VALUE
                 ? new Request.ListEntries(Tag.V2, ledger.value())
                 : new Request.ListEntries(Tag.V2, ledger.value(), first, first + partSize - 1);
-        return home.bookies()
-                .call(bookie, part, Response.ListEntries.class, home.config().readTimeout())
+        return client.bookies()
+                .call(bookie, part, Response.ListEntries.class, client.config().readTimeout())
                 .handle((response, failure) -> {
-                    heard(response);
-                    return silence != null || partSize == Long.MAX_VALUE || first + partSize >= end;
+                    onResponse(response);
+                    return problem != null || partSize == Long.MAX_VALUE || first + partSize >= end;
                 })
                 .thenCompose(finished -> finished
                         ? loop.completed(this)
                         : Async.delay(loop, DELAY_BETWEEN_PARTS)
-                                .thenCompose(waited -> fetchNextPart(home, ledger, bookie, end)));
+                                .thenCompose(waited -> fetchNextPart(client, ledger, bookie, end)));
     }
 
-    private void heard(Response.@Nullable ListEntries answer) {
-        byte[] list = answer == null ? null : answer.availability();
-        if (answer == null) {
-            silence = "does not respond";
-        } else if (answer.status() == Status.OK && list != null) {
+    private void onResponse(Response.@Nullable ListEntries response) {
+        byte[] list = response == null ? null : response.availability();
+        if (response == null) {
+            problem = "does not respond";
+        } else if (response.status() == Status.OK && list != null) {
             try {
                 parts.add(AvailabilityOfEntries.decode(list));
             } catch (MalformedFrameException malformed) {
-                silence = "returns a malformed list: " + malformed.getMessage();
+                problem = "returns a malformed list: " + malformed.getMessage();
             }
-        } else if (answer.status().certainNegative()) {
+        } else if (response.status().certainNegative()) {
             parts.add(AvailabilityOfEntries.NONE);
         } else {
-            suspect = answer.status() == Status.UNKNOWN_STATE;
-            silence = suspect ? "may have lost entries" : "responds with " + answer.status();
+            suspect = response.status() == Status.UNKNOWN_STATE;
+            problem = suspect ? "may have lost entries" : "responds with " + response.status();
         }
     }
 
     /** Returns why the bookie did not return a list, worded to follow the bookie's id, or null if it did. */
     @Nullable
-    String silence() {
-        return silence;
+    String problem() {
+        return problem;
     }
 
     /** Returns whether the bookie refused to list the entries because it may have lost some. */

@@ -8,27 +8,27 @@ import java.util.stream.Collectors;
 
 /** Collects entry ids, which may be added in any order, and merges them into ranges. */
 final class EntryRanges {
-    private static final int NAMED_MAX = 8;
+    private static final int MAX_PRINTED_RANGES = 8;
 
     private final TreeMap<Long, Long> lastByFirst = new TreeMap<>();
-    private final int apart;
+    private final int maxDistance;
 
     /**
      * Creates an empty set of ranges.
      *
      * @param maxDistance the largest difference between neighbouring ids of one range; 1 merges only consecutive ids
      */
-    EntryRanges(int apart) {
-        this.apart = apart;
+    EntryRanges(int maxDistance) {
+        this.maxDistance = maxDistance;
     }
 
     void add(long entry) {
         Map.Entry<Long, Long> before = lastByFirst.floorEntry(entry);
         Map.Entry<Long, Long> after = lastByFirst.higherEntry(entry);
-        boolean joins = before != null && entry - before.getValue() <= apart;
+        boolean joins = before != null && entry - before.getValue() <= maxDistance;
         long first = joins ? before.getKey() : entry;
         long last = joins ? Math.max(entry, before.getValue()) : entry;
-        if (after != null && after.getKey() - last <= apart) {
+        if (after != null && after.getKey() - last <= maxDistance) {
             lastByFirst.remove(after.getKey());
             last = after.getValue();
         }
@@ -47,12 +47,12 @@ final class EntryRanges {
     /** Formats the first few ranges for a message, such as {@code 5, 7 to 9}. */
     @Override
     public String toString() {
-        String named = lastByFirst.entrySet().stream()
-                .limit(NAMED_MAX)
+        String text = lastByFirst.entrySet().stream()
+                .limit(MAX_PRINTED_RANGES)
                 .map(range -> range.getKey().equals(range.getValue())
                         ? "" + range.getKey()
                         : "%d to %d".formatted(range.getKey(), range.getValue()))
                 .collect(Collectors.joining(", "));
-        return lastByFirst.size() > NAMED_MAX ? named + " and others" : named;
+        return lastByFirst.size() > MAX_PRINTED_RANGES ? text + " and others" : text;
     }
 }

@@ -33,49 +33,49 @@ import org.slf4j.LoggerFactory;
 /**
  * Copies the entries of one fragment to the bookies that lack them. For each entry it reads any copy with a valid
  * checksum, and writes the same bytes to the destinations. It completes only when all copies are durable (R73). The
- * {@link CopyPace} limits the number of entries in flight.
+ * {@link CopyThrottle} limits the number of entries in flight.
  *
  * <p>Thread safety: an instance is used once, and is confined to its loop.
  */
 final class FragmentCopy {
     private static final Logger LOG = LoggerFactory.getLogger(FragmentCopy.class);
     // Limits how long one task occupies the loop while it skips entries that need no copy.
-    private static final int AT_ONCE_MAX = 100_000;
+    private static final int MAX_ENTRIES_PER_TASK = 100_000;
     /** The maximum number of retries of one entry while bookies are busy. The backoffs add up to about five seconds. */
-    private static final int PAUSES_MAX = 10;
+    private static final int MAX_RETRIES = 10;
 
     /** The read statuses that describe the entry. All other statuses describe the state of the bookie. */
-    private static final Set<Status> ABOUT_ENTRY =
+    private static final Set<Status> ENTRY_STATUSES =
             EnumSet.of(Status.NO_SUCH_ENTRY, Status.NO_SUCH_LEDGER, Status.IO_ERROR, Status.UNKNOWN_STATE);
 
     // Doubles with each retry.
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final LedgerId ledger;
     private final Replication replication;
     private final List<BookieId> ensemble;
     private final long last;
     private final SortedMap<Integer, Destination> destinations;
-    private final ClientLoop home;
+    private final ClientLoop client;
     private final Loop loop;
-    private final CopyPace pace;
+    private final CopyThrottle throttle;
     private final EntryDigest digest;
     private final byte[] masterKey;
     private final Promise<Result> result;
     private final EntryRanges lost = new EntryRanges(1);
-    private final Predicate<BookieId> gone;
+    private final Predicate<BookieId> isLostBookie;
     private final UnreadableEntries unreadable;
-    private final TreeSet<Long> underWay = new TreeSet<>();
+    private final TreeSet<Long> entriesInFlight = new TreeSet<>();
 
     // The last entry to copy. It is lowered when too many entries are unreadable.
     private long end;
     private long next;
-    private int open;
+    private int permitsHeld;
     private long copied;
     private long bytes;
     private boolean throttled;
     // Whether a task that continues the copy is queued on the loop.
-    private boolean queued;
+    private boolean continuationQueued;
 
     /**
      * The bookie that receives the copies of one slot of the ensemble.
@@ -85,7 +85,7 @@ final class FragmentCopy {
      * @param certain whether the bookie is known not to have the entries that it needs. This is false for a bookie that
      *     may have lost entries, so that bookie is also tried as a source.
      */
-    record Destination(BookieId bookie, LongPredicate lacks, boolean sure) {}
+    record Destination(BookieId bookie, LongPredicate lacks, boolean certain) {}
 
     /**
      * The outcome of a copy.
@@ -116,96 +116,96 @@ final class FragmentCopy {
      *
      * @param last the last entry of the fragment; less than its first entry if the fragment is empty
      * @param destinations the destination of each slot that needs copies
-     * @param gone tests whether an unregistered bookie counts as lost, in which case the copy does not wait for it to
+     * @param isLostBookie tests whether an unregistered bookie counts as lost, in which case the copy does not wait for it to
      *     return
      * @param unreadable collects the entries that no bookie can return
      */
     FragmentCopy(
             LedgerId ledger,
-            LedgerMetadata record,
+            LedgerMetadata metadata,
             Fragment fragment,
             long last,
             SortedMap<Integer, Destination> destinations,
-            Predicate<BookieId> gone,
+            Predicate<BookieId> isLostBookie,
             UnreadableEntries unreadable,
-            ClientLoop home,
-            CopyPace pace) {
+            ClientLoop client,
+            CopyThrottle throttle) {
         this.ledger = ledger;
-        this.replication = record.replication();
+        this.replication = metadata.replication();
         this.ensemble = fragment.bookies();
         this.last = last;
         this.end = last;
         this.destinations = destinations;
-        this.gone = gone;
+        this.isLostBookie = isLostBookie;
         this.unreadable = unreadable;
-        this.home = home;
-        this.loop = home.loop();
-        this.pace = pace;
-        this.digest = EntryDigest.of(record.digestType(), record.password());
-        this.masterKey = LedgerKeys.masterKey(record.password());
+        this.client = client;
+        this.loop = client.loop();
+        this.throttle = throttle;
+        this.digest = EntryDigest.of(metadata.digestType(), metadata.password());
+        this.masterKey = LedgerKeys.masterKey(metadata.password());
         this.result = loop.promise();
         this.next = destinations.isEmpty() ? last + 1 : fragment.firstEntry();
     }
 
     /** Starts copying. The promise completes when all copies are durable, or when an obstacle stops the copy. */
     Promise<Result> start() {
-        copyOn();
+        copyMore();
         return result;
     }
 
     /** Stops copying. Writes in flight may still be applied, which is harmless. */
-    void cancel(String why) {
-        finish(why, null);
+    void cancel(String reason) {
+        finish(reason, null);
     }
 
-    private void copyOn() {
+    private void copyMore() {
         long first = next;
         while (!result.isDone() && !throttled && next <= end) {
-            if (next - first >= AT_ONCE_MAX) {
-                copyOnLater();
+            if (next - first >= MAX_ENTRIES_PER_TASK) {
+                copyMoreLater();
                 return;
             }
             List<BookieId> lacking = lacking(next);
             if (lacking.isEmpty()) {
                 next++;
-            } else if (pace.enter(this::onRoom)) {
-                open++;
-                underWay.add(next);
-                new EntryCopy(next++, lacking).askNext();
+            } else if (throttle.tryAcquire(this::onPermitAvailable)) {
+                permitsHeld++;
+                entriesInFlight.add(next);
+                new EntryCopy(next++, lacking).readFromNextSource();
             } else {
                 throttled = true;
             }
         }
-        if (open == 0 && next > end) {
+        if (permitsHeld == 0 && next > end) {
             finish(null, null);
         }
     }
 
-    private void copyOnLater() {
-        if (!queued) {
-            queued = true;
+    private void copyMoreLater() {
+        if (!continuationQueued) {
+            continuationQueued = true;
             loop.execute(() -> {
-                queued = false;
-                copyOn();
+                continuationQueued = false;
+                copyMore();
             });
         }
     }
 
     /** Records that an entry was copied or skipped, and starts no further entries if too many are unreadable. */
-    private void ended(long entry) {
-        open--;
-        underWay.remove(entry);
-        if (end == last && unreadable.tooMany(underWay.isEmpty() ? next : underWay.first())) {
+    private void onEntryFinished(long entry) {
+        permitsHeld--;
+        entriesInFlight.remove(entry);
+        if (end == last && unreadable.tooMany(entriesInFlight.isEmpty() ? next : entriesInFlight.first())) {
             end = next - 1;
             if (end < last) {
-                unreadable.cut();
+                unreadable.stoppedEarly();
             }
         }
     }
 
-    private void onRoom() {
+    private void onPermitAvailable() {
         throttled = false;
-        copyOn();
+        copyMore();
     }
 
     private List<BookieId> lacking(long entry) {
@@ -219,11 +219,11 @@ final class FragmentCopy {
     }
 
     private void finish(@Nullable String obstacle, @Nullable BookieId refusing) {
-        int left = open;
-        open = 0;
+        int unreleased = permitsHeld;
+        permitsHeld = 0;
         result.complete(new Result(copied, bytes, lost, unreadable, obstacle, refusing));
-        if (left > 0) {
-            pace.left(left);
+        if (unreleased > 0) {
+            throttle.release(unreleased);
         }
     }
 
@@ -233,49 +233,49 @@ final class FragmentCopy {
      */
     private final class EntryCopy {
         private final long entry;
-        private final long beganNanos = loop.clock().nanos();
+        private final long startNanos = loop.clock().nanos();
         private List<BookieId> lacking;
-        private long given;
-        private int asked;
+        private long bytesWritten;
+        private int sourcesTried;
         // Whether a source failed in a way that a retry may fix.
-        private boolean promising;
-        private int pauses;
+        private boolean retryable;
+        private int retries;
         // Why a source that did not return the entry may still have it. Null if all sources certainly lack it.
-        private @Nullable String unsure;
+        private @Nullable String uncertainty;
         // Whether a source has confirmed that it cannot return the entry.
-        private boolean told;
+        private boolean failureConfirmed;
         // Whether a source that may have the entry is temporarily down or busy.
-        private boolean away;
+        private boolean sourceUnavailable;
 
         EntryCopy(long entry, List<BookieId> lacking) {
             this.entry = entry;
             this.lacking = lacking;
         }
 
-        void askNext() {
-            while (asked < replication.writeQuorum()) {
-                int slot = replication.slot(entry, asked++);
+        void readFromNextSource() {
+            while (sourcesTried < replication.writeQuorum()) {
+                int slot = replication.slot(entry, sourcesTried++);
                 BookieId bookie = ensemble.get(slot);
-                Destination itself = destinations.get(slot);
-                if (itself != null
-                        && itself.sure()
-                        && itself.bookie().equals(bookie)
-                        && itself.lacks().test(entry)) {
+                Destination slotDestination = destinations.get(slot);
+                if (slotDestination != null
+                        && slotDestination.certain()
+                        && slotDestination.bookie().equals(bookie)
+                        && slotDestination.lacks().test(entry)) {
                     // This source is a destination that is known to lack the entry.
-                    told = true;
+                    failureConfirmed = true;
                     continue;
                 }
-                if (home.candidates().registered(bookie)) {
-                    ask(bookie);
+                if (client.candidates().registered(bookie)) {
+                    readFrom(bookie);
                     return;
                 }
-                unsure = bookie + " is not registered";
-                away |= !gone.test(bookie);
+                uncertainty = bookie + " is not registered";
+                sourceUnavailable |= !isLostBookie.test(bookie);
             }
-            if (unsure == null) {
+            if (uncertainty == null) {
                 onLost();
-            } else if (!promising || !pause()) {
-                onUnreadable(unsure);
+            } else if (!retryable || !retryLater()) {
+                onUnreadable(uncertainty);
             }
         }
 
@@ -283,66 +283,66 @@ final class FragmentCopy {
          * Returns whether a request should be retried after a backoff: several times if the bookie is busy, and once if
          * it did not respond.
          */
-        private boolean worthRepeating(@Nullable Status status) {
-            return status == null ? pauses == 0 : status == Status.BUSY && pauses < PAUSES_MAX;
+        private boolean shouldRetry(@Nullable Status status) {
+            return status == null ? retries == 0 : status == Status.BUSY && retries < MAX_RETRIES;
         }
 
         /** Restarts the copy of this entry after a backoff. Returns false if the retries are used up. */
-        private boolean pause() {
-            if (pauses == PAUSES_MAX) {
+        private boolean retryLater() {
+            if (retries == MAX_RETRIES) {
                 return false;
             }
-            asked = 0;
-            promising = false;
-            unsure = null;
-            told = false;
-            away = false;
-            loop.schedule(PAUSE_NANOS << pauses++, () -> {
+            sourcesTried = 0;
+            retryable = false;
+            uncertainty = null;
+            failureConfirmed = false;
+            sourceUnavailable = false;
+            loop.schedule(INITIAL_BACKOFF_NANOS << retries++, () -> {
                 if (!result.isDone()) {
-                    askNext();
+                    readFromNextSource();
                 }
             });
             return true;
         }
 
-        private void ask(BookieId bookie) {
+        private void readFrom(BookieId bookie) {
             Request read = Request.Read.plain(Tag.V2, ledger.value(), entry);
-            home.bookies()
-                    .call(bookie, read, Response.Read.class, home.config().readTimeout())
-                    .onComplete(response -> onAnswer(bookie, response), failure -> {
-                        promising |= worthRepeating(null);
-                        away = true;
-                        unsure = "%s does not respond (%s)".formatted(bookie, String.valueOf(failure));
-                        askNext();
+            client.bookies()
+                    .call(bookie, read, Response.Read.class, client.config().readTimeout())
+                    .onComplete(response -> onReadResponse(bookie, response), failure -> {
+                        retryable |= shouldRetry(null);
+                        sourceUnavailable = true;
+                        uncertainty = "%s does not respond (%s)".formatted(bookie, String.valueOf(failure));
+                        readFromNextSource();
                     });
         }
 
-        private void onAnswer(BookieId bookie, Response.Read answer) {
-            ByteBuf body = answer.body();
+        private void onReadResponse(BookieId bookie, Response.Read response) {
+            ByteBuf body = response.body();
             if (result.isDone()) {
-                answer.release();
-            } else if (answer.status() == Status.OK && body != null) {
-                ByteBuf copy = valid(bookie, body);
+                response.release();
+            } else if (response.status() == Status.OK && body != null) {
+                ByteBuf copy = verifiedCopy(bookie, body);
                 if (copy == null) {
-                    told = true;
-                    askNext();
+                    failureConfirmed = true;
+                    readFromNextSource();
                 } else {
-                    give(copy);
+                    write(copy);
                 }
             } else {
-                answer.release();
-                promising |= worthRepeating(answer.status());
-                told |= ABOUT_ENTRY.contains(answer.status());
-                away |= !ABOUT_ENTRY.contains(answer.status());
-                if (!answer.status().certainNegative()) {
-                    unsure = "%s responds with %s".formatted(bookie, answer.status());
+                response.release();
+                retryable |= shouldRetry(response.status());
+                failureConfirmed |= ENTRY_STATUSES.contains(response.status());
+                sourceUnavailable |= !ENTRY_STATUSES.contains(response.status());
+                if (!response.status().certainNegative()) {
+                    uncertainty = "%s responds with %s".formatted(bookie, response.status());
                 }
-                askNext();
+                readFromNextSource();
             }
         }
 
         /** Returns the stored bytes if their checksum is correct, otherwise null. Takes ownership of {@code body}. */
-        private @Nullable ByteBuf valid(BookieId bookie, ByteBuf body) {
+        private @Nullable ByteBuf verifiedCopy(BookieId bookie, ByteBuf body) {
             ByteBuf copy = body.retainedDuplicate();
             try {
                 digest.unpack(ledger.value(), entry, body).close();
@@ -354,53 +354,53 @@ final class FragmentCopy {
             }
         }
 
-        private void give(ByteBuf copy) {
+        private void write(ByteBuf copy) {
             int size = copy.readableBytes();
-            int[] waiting = {lacking.size()};
+            int[] pendingWrites = {lacking.size()};
             // The destinations whose write failed and should be retried.
             List<BookieId> refusing = new ArrayList<>();
             for (BookieId bookie : lacking) {
                 Request add = new Request.Add(
                         Tag.V2_HIGH, ledger.value(), entry, masterKey, copy.retainedDuplicate(), true, false);
                 Futures.whenDone(
-                        home.bookies()
+                        client.bookies()
                                 .call(
                                         bookie,
                                         add,
                                         Response.Add.class,
-                                        home.config().addTimeout()),
+                                        client.config().addTimeout()),
                         loop,
-                        (answer, failure) -> {
-                            if (answer != null && answer.status() == Status.OK) {
-                                given += size;
-                            } else if (worthRepeating(answer == null ? null : answer.status())) {
+                        (response, failure) -> {
+                            if (response != null && response.status() == Status.OK) {
+                                bytesWritten += size;
+                            } else if (shouldRetry(response == null ? null : response.status())) {
                                 refusing.add(bookie);
                             } else {
-                                String why = answer == null ? String.valueOf(failure) : "" + answer.status();
-                                finish("%s does not accept entry %d (%s)".formatted(bookie, entry, why), bookie);
+                                String reason = response == null ? String.valueOf(failure) : "" + response.status();
+                                finish("%s does not accept entry %d (%s)".formatted(bookie, entry, reason), bookie);
                             }
-                            if (--waiting[0] == 0) {
-                                onGiven(refusing);
+                            if (--pendingWrites[0] == 0) {
+                                onWritesFinished(refusing);
                             }
                         });
             }
             copy.release();
         }
 
-        private void onGiven(List<BookieId> refusing) {
+        private void onWritesFinished(List<BookieId> refusing) {
             if (result.isDone()) {
                 return;
             }
             if (!refusing.isEmpty()) {
                 lacking = refusing;
-                pause();
+                retryLater();
                 return;
             }
             copied++;
-            bytes += given;
-            ended(entry);
-            pace.copied(given, loop.clock().nanos() - beganNanos);
-            copyOn();
+            bytes += bytesWritten;
+            onEntryFinished(entry);
+            throttle.copied(bytesWritten, loop.clock().nanos() - startNanos);
+            copyMore();
         }
 
         private void onLost() {
@@ -415,23 +415,23 @@ final class FragmentCopy {
          * Skips an entry that cannot be read. Stops the whole copy instead if a source may be back soon, if no source
          * responded about the entry, or if the fragment must not be split.
          */
-        private void onUnreadable(String why) {
+        private void onUnreadable(String reason) {
             if (result.isDone()) {
                 return;
             }
-            if (away || !told || unreadable.refused()) {
-                finish("entry %d cannot be read: %s".formatted(entry, why), null);
+            if (sourceUnavailable || !failureConfirmed || unreadable.isAllOrNothing()) {
+                finish("entry %d cannot be read: %s".formatted(entry, reason), null);
                 return;
             }
-            unreadable.add(entry, why);
+            unreadable.add(entry, reason);
             skip();
         }
 
         private void skip() {
-            ended(entry);
-            pace.left(1);
+            onEntryFinished(entry);
+            throttle.release(1);
             // Continues in a new task, so that a long run of skipped entries cannot overflow the stack.
-            copyOnLater();
+            copyMoreLater();
         }
     }
 }

@@ -100,7 +100,7 @@ final class FragmentRepair {
     Promise<@Nullable Versioned<LedgerMetadata>> spread(Versioned<LedgerMetadata> current, RepairPlan.Spread step) {
         SortedMap<Integer, BookieId> replacement =
                 new TreeMap<>(Map.of(step.move().slot(), step.move().to()));
-        UnreadableEntries unreadable = UnreadableEntries.refusing(current.value());
+        UnreadableEntries unreadable = UnreadableEntries.allOrNothing(current.value());
         return execute(current, move(step.fragment(), step.lastEntry(), replacement, unreadable, false));
     }
 
@@ -128,7 +128,7 @@ final class FragmentRepair {
                     return list(metadata, bookie).thenAccept(list -> {
                         if (isUnreliable(bookie, list)) {
                             destinations.put(slot, new Destination(bookie, exists, false));
-                        } else if (list.silence() == null) {
+                        } else if (list.problem() == null) {
                             destinations.put(slot, new Destination(bookie, entry -> !list.contains(entry), true));
                         } else {
                             obstacles.put(fragment.firstEntry(), mayLackEntries(bookie, list));
@@ -163,7 +163,7 @@ final class FragmentRepair {
                     return list(metadata, bookie).thenAccept(list -> {
                         if (isUnreliable(bookie, list)) {
                             destinations.put(slot, new Destination(bookie, entry -> entry > refilledUpTo, false));
-                        } else if (list.silence() != null) {
+                        } else if (list.problem() != null) {
                             obstacles.put(fragment.firstEntry(), mayLackEntries(bookie, list));
                         }
                         if (list.suspect()) {
@@ -197,11 +197,11 @@ final class FragmentRepair {
     /** Returns whether the bookie needs every entry, because its list does not say which ones it can read. */
     private boolean isUnreliable(BookieId bookie, EntryList list) {
         return list.suspect()
-                || (list.silence() == null && RepairPlan.hasReason(request, bookie, RepairReason.DAMAGED));
+                || (list.problem() == null && RepairPlan.hasReason(request, bookie, RepairReason.DAMAGED));
     }
 
     private static String mayLackEntries(BookieId bookie, EntryList list) {
-        return "%s may lack entries: it %s".formatted(bookie, list.silence());
+        return "%s may lack entries: it %s".formatted(bookie, list.problem());
     }
 
     private Promise<EntryList> list(LedgerMetadata metadata, BookieId bookie) {
@@ -214,7 +214,7 @@ final class FragmentRepair {
         if (known != null) {
             return loop.completed(known);
         }
-        return EntryList.ask(client, ledger, bookie, sealedEntries, false).thenApply(list -> {
+        return EntryList.fetch(client, ledger, bookie, sealedEntries, false).thenApply(list -> {
             lists.put(bookie, list);
             return list;
         });
@@ -283,7 +283,7 @@ final class FragmentRepair {
                 this::isLost,
                 job.unreadable(),
                 client,
-                context.pace());
+                context.throttle());
         ClientLoop.Handle cancellation = new Cancellation(copy, lostBookies(job), bookies);
         client.register(cancellation);
         return copy.start().thenApply(result -> {
@@ -341,7 +341,7 @@ final class FragmentRepair {
     private void recordProgress(Split split, UnreadableEntries unreadable, boolean completes) {
         for (Fragment piece : split.pieces()) {
             if (split.waiting().contains(piece)) {
-                obstacles.put(piece.firstEntry(), unreadable.words());
+                obstacles.put(piece.firstEntry(), unreadable.describe());
             } else if (completes) {
                 complete.add(piece.firstEntry());
             }
@@ -388,7 +388,7 @@ final class FragmentRepair {
 
         @Override
         public CopySpread.@Nullable Move betterSpread(Replication replication, Fragment fragment) {
-            return CopySpread.better(replication, fragment, client);
+            return CopySpread.findImprovement(replication, fragment, client);
         }
     }
 }

@@ -50,10 +50,10 @@ final class HintAudit {
     }
 
     /** Checks the hints of all ledgers. Stops early when {@code shouldContinue} returns false. */
-    Promise<Void> run(BooleanSupplier wanted) {
+    Promise<Void> run(BooleanSupplier shouldContinue) {
         return hints.ledgers(loop).thenCompose(hinted -> {
             malformed.retainAll(new TreeSet<>(hinted));
-            return Async.forEachWhile(loop, hinted, PARALLELISM, wanted, this::check);
+            return Async.forEachWhile(loop, hinted, PARALLELISM, shouldContinue, this::check);
         });
     }
 

@@ -89,14 +89,14 @@ final class LedgerIndex {
      * when {@code shouldContinue} returns false.
      */
     Promise<Void> forEachOn(
-            BookieId bookie, BooleanSupplier wanted, BiFunction<LedgerId, LedgerMetadata, Promise<Void>> step) {
+            BookieId bookie, BooleanSupplier shouldContinue, BiFunction<LedgerId, LedgerMetadata, Promise<Void>> step) {
         return ledgers.forEachLedgerOn(
                         bookie,
                         (ledger, metadata) -> {
                             ledgers.markStale(ledger);
                             return step.apply(ledger, metadata).thenApply(done -> true);
                         },
-                        wanted)
+                        shouldContinue)
                 .thenAccept(done -> {});
     }
 
@@ -105,7 +105,7 @@ final class LedgerIndex {
         Set<BookieId> crowded = new TreeSet<>();
         if (spread && metadata.closed()) {
             for (Fragment fragment : metadata.fragments()) {
-                CopySpread.Move move = CopySpread.better(metadata.replication(), fragment, client);
+                CopySpread.Move move = CopySpread.findImprovement(metadata.replication(), fragment, client);
                 if (move != null) {
                     crowded.add(fragment.bookies().get(move.slot()));
                 }

@@ -46,8 +46,8 @@ final class LedgerRepair {
             ClientLoop client,
             RepairMarks marks,
             RepairLocks locks,
-            OperatorCommandStore orders,
-            CopyPace pace,
+            OperatorCommandStore commands,
+            CopyThrottle throttle,
             BiConsumer<Long, Long> onCopied) {}
 
     private final Context context;
@@ -102,7 +102,10 @@ final class LedgerRepair {
     private static Promise<Void> release(Context context, RepairLocks.Lock lock) {
         return context.locks().release(lock, context.client().loop()).exceptionally(failure -> {
             if (!context.client().closed()) {
-                LOG.warn("ledger={} cannot release its repair lock, which stays until the metadata session ends: {}", lock.ledger(), failure.getMessage());
+                LOG.warn(
+                        "ledger={} cannot release its repair lock, which stays until the metadata session ends: {}",
+                        lock.ledger(),
+                        failure.getMessage());
             }
             return null;
         });
@@ -144,8 +147,8 @@ final class LedgerRepair {
                         loop,
                         leavingButWritable,
                         1,
-                        bookie -> context.orders().read(bookie, loop).thenAccept(orders -> {
-                            if (!orders.readOnly()) {
+                        bookie -> context.commands().read(bookie, loop).thenAccept(commands -> {
+                            if (!commands.readOnly()) {
                                 staying.add(bookie);
                             }
                         }))
@@ -233,7 +236,10 @@ final class LedgerRepair {
     private Promise<RepairOutcome> keepMark(String reason, RepairOutcome outcome) {
         return context.marks().recordFailure(mark, reason, loop).handle((done, failure) -> {
             if (failure != null) {
-                LOG.debug("ledger={} cannot store the reason why its repair is blocked: {}", ledger, failure.getMessage());
+                LOG.debug(
+                        "ledger={} cannot store the reason why its repair is blocked: {}",
+                        ledger,
+                        failure.getMessage());
             }
             return outcome;
         });

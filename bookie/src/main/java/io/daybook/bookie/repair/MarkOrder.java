@@ -30,23 +30,23 @@ import java.util.stream.Collectors;
  */
 final class MarkOrder {
     /** The maximum number of ledgers in a batch, and of concurrent metadata reads. */
-    static final int AT_ONCE = 256;
+    static final int BATCH_SIZE = 256;
 
     // The cache is kept for at least this multiple of the time that it took to read the metadata.
-    private static final int PAUSE = 10;
+    private static final int CACHE_LIFETIME_FACTOR = 10;
 
-    private final ClientLoop home;
+    private final ClientLoop client;
     private final Loop loop;
     private final Entropy entropy;
     private final long salt;
     // The cache: the ledgers, grouped by their number of remaining copies.
-    private final SortedMap<Integer, LedgerSet> known = new TreeMap<>();
+    private final SortedMap<Integer, LedgerSet> byCopiesLeft = new TreeMap<>();
     private boolean outdated;
     private long freshUntilNanos;
 
-    MarkOrder(ClientLoop home, Entropy entropy) {
-        this.home = home;
-        this.loop = home.loop();
+    MarkOrder(ClientLoop client, Entropy entropy) {
+        this.client = client;
+        this.loop = client.loop();
         this.entropy = entropy;
         this.salt = entropy.nextLong();
         this.freshUntilNanos = loop.clock().nanos();
@@ -59,18 +59,18 @@ final class MarkOrder {
 
     /** Returns the next batch from {@code due}, with the most urgent ledger first. */
     Promise<List<LedgerId>> next(List<LedgerId> due) {
-        long beganNanos = loop.clock().nanos();
+        long startNanos = loop.clock().nanos();
         // A small number of ledgers is read again every time, because their metadata can change too.
-        if (due.size() <= AT_ONCE || outdated && beganNanos - freshUntilNanos >= 0) {
-            known.clear();
+        if (due.size() <= BATCH_SIZE || outdated && startNanos - freshUntilNanos >= 0) {
+            byCopiesLeft.clear();
             outdated = false;
         }
         List<LedgerId> unknown =
                 due.stream().filter(ledger -> copiesLeft(ledger) < 0).toList();
-        return Async.forEach(loop, unknown, AT_ONCE, this::read).thenApply(read -> {
+        return Async.forEach(loop, unknown, BATCH_SIZE, this::read).thenApply(read -> {
             if (!unknown.isEmpty()) {
                 long nowNanos = loop.clock().nanos();
-                freshUntilNanos = nowNanos + (nowNanos - beganNanos) * PAUSE;
+                freshUntilNanos = nowNanos + (nowNanos - startNanos) * CACHE_LIFETIME_FACTOR;
             }
             return choose(due);
         });
@@ -78,10 +78,10 @@ final class MarkOrder {
 
     /** Caches a ledger's remaining copies. If the metadata cannot be read, the count stays unknown. */
     private Promise<Void> read(LedgerId ledger) {
-        return home.metadata().read(ledger, loop).handle((metadata, failure) -> {
+        return client.metadata().read(ledger, loop).handle((metadata, failure) -> {
             if (failure == null) {
                 int copies = metadata == null ? 0 : copiesLeft(metadata.value());
-                known.computeIfAbsent(copies, absent -> new LedgerSet()).add(ledger.value());
+                byCopiesLeft.computeIfAbsent(copies, absent -> new LedgerSet()).add(ledger.value());
             }
             return null;
         });
@@ -91,28 +91,30 @@ final class MarkOrder {
         TreeMap<Integer, List<LedgerId>> byCopies =
                 due.stream().collect(Collectors.groupingBy(this::copiesLeft, TreeMap::new, Collectors.toList()));
         List<LedgerId> chosen = new ArrayList<>();
-        for (List<LedgerId> equal : byCopies.values()) {
-            int room = AT_ONCE - chosen.size();
+        for (List<LedgerId> equallyUrgent : byCopies.values()) {
+            int freeSlots = BATCH_SIZE - chosen.size();
             // Starts at a random position, so that the bookies choose different ledgers.
-            int from = equal.size() <= room ? 0 : (int) Long.remainderUnsigned(entropy.nextLong(), equal.size());
-            List<LedgerId> some = new ArrayList<>();
-            for (int i = 0; i < Math.min(room, equal.size()); i++) {
-                some.add(equal.get((from + i) % equal.size()));
+            int from = equallyUrgent.size() <= freeSlots
+                    ? 0
+                    : (int) Long.remainderUnsigned(entropy.nextLong(), equallyUrgent.size());
+            List<LedgerId> selected = new ArrayList<>();
+            for (int i = 0; i < Math.min(freeSlots, equallyUrgent.size()); i++) {
+                selected.add(equallyUrgent.get((from + i) % equallyUrgent.size()));
             }
-            some.sort(Comparator.comparingLong(this::place));
-            chosen.addAll(some);
+            selected.sort(Comparator.comparingLong(this::sortKey));
+            chosen.addAll(selected);
         }
         return chosen;
     }
 
     /** Returns a sort key that differs from bookie to bookie, so that they rarely compete for the same lock. */
-    private long place(LedgerId ledger) {
+    private long sortKey(LedgerId ledger) {
         return (ledger.value() ^ salt) * 0x9E3779B97F4A7C15L;
     }
 
     /** Returns the cached number of remaining copies. Returns -1 if it is unknown, which sorts first. */
     private int copiesLeft(LedgerId ledger) {
-        for (Map.Entry<Integer, LedgerSet> set : known.entrySet()) {
+        for (Map.Entry<Integer, LedgerSet> set : byCopiesLeft.entrySet()) {
             if (set.getValue().contains(ledger.value())) {
                 return set.getKey();
             }
@@ -121,15 +123,15 @@ final class MarkOrder {
     }
 
     /** Returns the smallest number of registered bookies in any write set of the ledger. */
-    private int copiesLeft(LedgerMetadata record) {
-        Replication replication = record.replication();
+    private int copiesLeft(LedgerMetadata metadata) {
+        Replication replication = metadata.replication();
         int fewest = replication.writeQuorum();
-        for (Fragment fragment : record.fragments()) {
+        for (Fragment fragment : metadata.fragments()) {
             for (int first = 0; first < replication.ensemble(); first++) {
                 int copies = 0;
                 for (int i = 0; i < replication.writeQuorum(); i++) {
                     BookieId bookie = fragment.bookies().get(replication.slot(first, i));
-                    copies += home.candidates().registered(bookie) ? 1 : 0;
+                    copies += client.candidates().registered(bookie) ? 1 : 0;
                 }
                 fewest = Math.min(fewest, copies);
             }

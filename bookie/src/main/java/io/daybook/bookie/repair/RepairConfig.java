@@ -67,11 +67,7 @@ public record RepairConfig(boolean enabled, Duration lostAfter, DataSize copyRat
         return new RepairConfig(
                 section.bool("enabled", DEFAULT.enabled),
                 section.duration("lost-after", LOST_AFTER, Duration.ZERO, LOST_AFTER_MAX),
-                section.size(
-                        "copy-rate",
-                        DEFAULT.copyRate,
-                        DataSize.kibibytes(64),
-                        DataSize.gibibytes(16)),
+                section.size("copy-rate", DEFAULT.copyRate, DataSize.kibibytes(64), DataSize.gibibytes(16)),
                 section.bool("spread", DEFAULT.spread));
     }
 

@@ -25,5 +25,5 @@ sealed interface RepairOutcome {
     record Open(int markVersion, int metadataVersion, long lastEntry, boolean inGracePeriod) implements RepairOutcome {}
 
     /** The attempt failed, and is repeated after a backoff. */
-    record Blocked(String why) implements RepairOutcome {}
+    record Blocked(String reason) implements RepairOutcome {}
 }

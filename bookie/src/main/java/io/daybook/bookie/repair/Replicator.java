@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 final class Replicator {
     private static final Logger LOG = LoggerFactory.getLogger(Replicator.class);
 
-    /** Concurrency hides the round trips of small ledgers. The load from large ones is limited by {@link CopyPace}. */
+    /** Concurrency hides the round trips of small ledgers. The load from large ones is limited by {@link CopyThrottle}. */
     private static final int MAX_REPAIRS = 16;
 
     /** The poll interval while there are marks, which may be in backoff or locked by other bookies. */
@@ -70,7 +70,7 @@ final class Replicator {
     private final List<MetaStore.Watch> watches;
     private final Map<LedgerId, NextAttempt> nextAttempts = new TreeMap<>();
     private final Set<LedgerId> active = new TreeSet<>();
-    private final ToldReasons loggedReasons = new ToldReasons();
+    private final LoggedReasons loggedReasons = new LoggedReasons();
     private volatile RepairProgress progress = RepairProgress.NONE;
 
     /** Is complete while fewer than {@link #MAX_REPAIRS} repairs are running. */
@@ -99,7 +99,7 @@ final class Replicator {
                 marks,
                 new RepairLocks(access.store(), access.store().cluster(), bookie),
                 new OperatorCommandStore(access.store(), access.store().cluster()),
-                new CopyPace(config.copyRate(), loop),
+                new CopyThrottle(config.copyRate(), loop),
                 this::onCopied);
         this.capacity = loop.completed(null);
         this.polls = new PeriodicTask(
@@ -132,7 +132,7 @@ final class Replicator {
     private void onMembership() {
         nextAttempts.values().removeIf(next -> next.open() == null);
         order.onMembership();
-        loggedReasons.forget();
+        loggedReasons.clear();
         polls.trigger();
     }
 
@@ -203,7 +203,7 @@ final class Replicator {
         if (outcome instanceof RepairOutcome.Open open) {
             backOff(ledger, open.inGracePeriod() || scheduled != null ? WRITER_GRACE_NANOS : MIN_BACKOFF_NANOS, open);
         } else if (outcome instanceof RepairOutcome.Blocked blocked) {
-            onBlocked(ledger, scheduled, blocked.why());
+            onBlocked(ledger, scheduled, blocked.reason());
         } else if (outcome instanceof RepairOutcome.Unmarked && scheduled == null) {
             backOff(ledger, MIN_BACKOFF_NANOS, null);
         } else if (outcome instanceof RepairOutcome.Unmarked) {

@@ -57,7 +57,7 @@ final class UnassignedSearch {
 
     /** Returns the entries that would be lost, or might be lost, if the holders deleted their copies. */
     Promise<List<OnlyCopies>> lastCopies() {
-        return askHolders().thenCompose(asked -> {
+        return queryHolders().thenCompose(queried -> {
             if (holders.isEmpty()) {
                 return loop.completed(List.<OnlyCopies>of());
             }
@@ -74,8 +74,8 @@ final class UnassignedSearch {
      */
     Promise<@Nullable LedgerMetadata> reassigned() {
         List<Fragment> fragments = new ArrayList<>(metadata.fragments());
-        return askHolders()
-                .thenCompose(asked -> Async.forEach(
+        return queryHolders()
+                .thenCompose(queried -> Async.forEach(
                         loop,
                         holders.isEmpty() ? List.<EntrySpan>of() : EntrySpan.sealed(metadata),
                         1,
@@ -87,7 +87,7 @@ final class UnassignedSearch {
     }
 
     /** Finds the highest entry on any holder, and removes the holders that certainly have no entries. */
-    private Promise<Void> askHolders() {
+    private Promise<Void> queryHolders() {
         return Async.forEach(
                 loop,
                 List.copyOf(holders),
@@ -108,10 +108,10 @@ final class UnassignedSearch {
                 .thenCompose(returned -> returned
                         ? loop.<Void>completed(null)
                         : Async.map(loop, holders, holders.size(), bookie -> read(bookie, entry))
-                                .thenAccept(copies -> note(entry, pastEnd, copies)));
+                                .thenAccept(copies -> recordHolderCopies(entry, pastEnd, copies)));
     }
 
-    private void note(long entry, boolean pastEnd, List<Copy> copies) {
+    private void recordHolderCopies(long entry, boolean pastEnd, List<Copy> copies) {
         List<String> having = IntStream.range(0, holders.size())
                 .filter(i -> copies.get(i).state() != State.ABSENT)
                 .mapToObj(i -> copies.get(i).state() == State.VALID

@@ -21,51 +21,51 @@ import java.util.TreeMap;
  */
 final class UnreadableEntries {
     /** Splitting never increases the number of fragments of a ledger beyond this limit. */
-    static final int FRAGMENTS_MAX = 64;
+    static final int MAX_FRAGMENTS = 64;
 
     // The maximum number of ranges that one attempt splits off.
-    private static final int RUNS_MAX = 8;
+    private static final int MAX_RANGES = 8;
     // The copy stops at this many unreadable entries, because a whole bookie is then probably unreadable.
-    private static final int ENTRIES_MAX = 1_000;
+    private static final int MAX_ENTRIES = 1_000;
     // If the rest of the fragment keeps the old ensemble, a split is made only after at least this many entries.
-    private static final int WORTHWHILE = 1_000;
+    private static final int MIN_ENTRIES_BEFORE_SPLIT = 1_000;
 
     private final Replication replication;
-    private final int runsMax;
+    private final int maxRanges;
     // Entries are striped, so consecutive entries of one bookie can be up to an ensemble size apart. They form one
     // range.
-    private final EntryRanges runs;
+    private final EntryRanges ranges;
     private int count;
-    private String why = "";
-    private boolean cut;
+    private String lastReason = "";
+    private boolean stoppedEarly;
 
-    private UnreadableEntries(Replication replication, int runsMax) {
+    private UnreadableEntries(Replication replication, int maxRanges) {
         this.replication = replication;
-        this.runsMax = runsMax;
-        this.runs = new EntryRanges(replication.ensemble());
+        this.maxRanges = maxRanges;
+        this.ranges = new EntryRanges(replication.ensemble());
     }
 
     /** Creates a collector for a fragment of {@code metadata} that may be split around unreadable entries. */
-    static UnreadableEntries splitting(LedgerMetadata record) {
-        int room = (FRAGMENTS_MAX - record.fragments().size()) / 2;
-        return new UnreadableEntries(record.replication(), Math.min(RUNS_MAX, room));
+    static UnreadableEntries splitting(LedgerMetadata metadata) {
+        int possibleSplits = (MAX_FRAGMENTS - metadata.fragments().size()) / 2;
+        return new UnreadableEntries(metadata.replication(), Math.min(MAX_RANGES, possibleSplits));
     }
 
     /**
      * Creates a collector for a fragment whose ensemble does not change, so that unreadable entries are only skipped.
      */
-    static UnreadableEntries skipping(LedgerMetadata record) {
-        return new UnreadableEntries(record.replication(), ENTRIES_MAX);
+    static UnreadableEntries skipping(LedgerMetadata metadata) {
+        return new UnreadableEntries(metadata.replication(), MAX_ENTRIES);
     }
 
     /** Creates a collector for a fragment that must be copied completely or not at all. */
-    static UnreadableEntries refusing(LedgerMetadata record) {
-        return new UnreadableEntries(record.replication(), 0);
+    static UnreadableEntries allOrNothing(LedgerMetadata metadata) {
+        return new UnreadableEntries(metadata.replication(), 0);
     }
 
     /** Returns whether a single unreadable entry must stop the copy and leave the fragment unchanged. */
-    boolean refused() {
-        return runsMax <= 0;
+    boolean isAllOrNothing() {
+        return maxRanges <= 0;
     }
 
     boolean isEmpty() {
@@ -73,9 +73,9 @@ final class UnreadableEntries {
     }
 
     void add(long entry, String reason) {
-        runs.add(entry);
+        ranges.add(entry);
         count++;
-        why = reason;
+        lastReason = reason;
     }
 
     /**
@@ -84,19 +84,23 @@ final class UnreadableEntries {
      * @param known the lowest entry id whose outcome is still unknown
      */
     boolean tooMany(long known) {
-        return count >= ENTRIES_MAX
-                || count > 0 && runs.lastByFirst().headMap(known).size() >= runsMax;
+        return count >= MAX_ENTRIES
+                || count > 0 && ranges.lastByFirst().headMap(known).size() >= maxRanges;
     }
 
     /** Records that the copy stopped early, so the entries after the last unreadable one were not all checked. */
-    void cut() {
-        cut = true;
+    void stoppedEarly() {
+        stoppedEarly = true;
     }
 
     /** Describes the unreadable entries for an operator. There must be at least one. */
-    String words() {
+    String describe() {
         return "%s %s%s cannot be read: %s"
-                .formatted(count == 1 ? "entry" : "entries", runs, cut ? " and maybe later ones" : "", why);
+                .formatted(
+                        count == 1 ? "entry" : "entries",
+                        ranges,
+                        stoppedEarly ? " and maybe later ones" : "",
+                        lastReason);
     }
 
     /**
@@ -117,15 +121,15 @@ final class UnreadableEntries {
         List<Fragment> pieces = new ArrayList<>();
         List<Fragment> waiting = new ArrayList<>();
         long next = fragment.firstEntry();
-        for (Map.Entry<Long, Long> run : kept(fragment, last, replacements).entrySet()) {
-            if (run.getKey() > next) {
+        for (Map.Entry<Long, Long> range : kept(fragment, last, replacements).entrySet()) {
+            if (range.getKey() > next) {
                 pieces.add(with(replacements, fragment, next));
             }
             SortedMap<Integer, BookieId> empty = new TreeMap<>(replacements);
-            empty.keySet().removeIf(slot -> replication.held(slot, run.getKey(), run.getValue() + 1) > 0);
-            waiting.add(with(empty, fragment, run.getKey()));
+            empty.keySet().removeIf(slot -> replication.held(slot, range.getKey(), range.getValue() + 1) > 0);
+            waiting.add(with(empty, fragment, range.getKey()));
             pieces.add(waiting.get(waiting.size() - 1));
-            next = run.getValue() + 1;
+            next = range.getValue() + 1;
         }
         if (next <= last || pieces.isEmpty()) {
             pieces.add(with(replacements, fragment, next));
@@ -136,21 +140,22 @@ final class UnreadableEntries {
     /** Returns the ranges that keep the old ensemble, as a map from first to last entry. */
     private SortedMap<Long, Long> kept(Fragment fragment, long last, SortedMap<Integer, BookieId> replacements) {
         SortedMap<Long, Long> kept = new TreeMap<>();
-        for (Map.Entry<Long, Long> run : runs.lastByFirst().entrySet()) {
-            kept.put(run.getKey(), run.getValue());
-            if (kept.size() == runsMax) {
+        for (Map.Entry<Long, Long> range : ranges.lastByFirst().entrySet()) {
+            kept.put(range.getKey(), range.getValue());
+            if (kept.size() == maxRanges) {
                 break;
             }
         }
         if (kept.isEmpty()) {
             return kept;
         }
-        boolean rest = cut || kept.size() < runs.lastByFirst().size();
-        if (rest) {
+        boolean keepsRest = stoppedEarly || kept.size() < ranges.lastByFirst().size();
+        if (keepsRest) {
             kept.put(kept.lastKey(), last);
         }
-        boolean whole = replacements.isEmpty() || rest && kept.lastKey() - fragment.firstEntry() < WORTHWHILE;
-        return whole ? new TreeMap<>(Map.of(fragment.firstEntry(), last)) : kept;
+        boolean keepsAll = replacements.isEmpty()
+                || keepsRest && kept.lastKey() - fragment.firstEntry() < MIN_ENTRIES_BEFORE_SPLIT;
+        return keepsAll ? new TreeMap<>(Map.of(fragment.firstEntry(), last)) : kept;
     }
 
     private static Fragment with(SortedMap<Integer, BookieId> replacements, Fragment fragment, long first) {

@@ -34,7 +34,7 @@ final class DataLossHandling {
 
     /** Before anything is written to directories that miss data: makes them this bookie's again, and remember the loss. On the control loop. */
     Promise<Void> begin() {
-        return identity.loss() ? identity.beginRaise(places) : control.completed(null);
+        return identity.loss() ? identity.beginIncrementIncarnation(places) : control.completed(null);
     }
 
     /** Marks the store as suspect. Completes on the control loop. */
@@ -48,7 +48,7 @@ final class DataLossHandling {
             return control.completed(identity);
         }
         LedgerMetadataStore metadata = new LedgerMetadataStore(places.store(), places.cluster(), places.entropy());
-        return identity.raise(places)
+        return identity.incrementIncarnation(places)
                 .thenCompose(raised -> SuspectScan.run(metadata, identity.bookie(), store, log, serving, control)
                         // The review of suspect ledgers finds them in the index.
                         .thenCompose(marked -> store.flush(control).thenApply(flushed -> marked))

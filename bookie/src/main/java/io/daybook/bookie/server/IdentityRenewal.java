@@ -58,7 +58,7 @@ final class IdentityRenewal {
         Futures.whenDone(
                 before,
                 loop,
-                (ended, never) -> Futures.whenDone(identity.renew(places), loop, (renewed, failure) -> {
+                (ended, never) -> Futures.whenDone(identity.incrementGeneration(places), loop, (renewed, failure) -> {
                     report(failure == null ? null : String.valueOf(failure.getMessage()));
                     done.complete(null);
                 }));

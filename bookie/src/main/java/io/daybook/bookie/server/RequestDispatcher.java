@@ -187,13 +187,13 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     }
 
     @Override
-    public void markLeaving(long ledgerId) {
+    public void markSurplus(long ledgerId) {
         ServerLoop owner = ownerOf(ledgerId);
         owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).markSurplus());
     }
 
     @Override
-    public void dropLeaving(long ledgerId, StatusCallback answer) {
+    public void dropSurplus(long ledgerId, StatusCallback answer) {
         ServerLoop owner = ownerOf(ledgerId);
         owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).dropSurplus(answer));
     }

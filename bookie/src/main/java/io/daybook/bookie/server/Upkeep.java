@@ -89,8 +89,8 @@ final class Upkeep {
 
     /** Deletes ledgers only while {@code restores} permits it. */
     void obey(RestoreWatch restores) {
-        garbage.obey(restores);
-        moved.obey(restores);
+        garbage.guardWith(restores);
+        moved.guardWith(restores);
     }
 
     void start() {
@@ -111,8 +111,8 @@ final class Upkeep {
 
     /** A disk is nearly full, or no more. */
     void roomIsShort(boolean on) {
-        garbage.hurry(on);
-        moved.hurry(on);
+        garbage.setLowOnSpace(on);
+        moved.setLowOnSpace(on);
     }
 
     private void onOrders(OperatorCommands before, OperatorCommands now) {

@@ -38,7 +38,7 @@ final class StockAutoRecoveryTest {
             Awaiting.real(marks.add(ledger, List.of(lost), RepairReason.GONE, 1, bench.loop()));
 
             try (StockProcess stock = stock(cluster.uri().toString())) {
-                bench.untilWhole(List.of(ledger), lost);
+                bench.awaitRepaired(List.of(ledger), lost);
 
                 assertThat(stock.running()).as(stock.errors()).isTrue();
             }
@@ -56,7 +56,7 @@ final class StockAutoRecoveryTest {
             AutoRecovery ours = bench.repair(new BookieId("ours"));
             BookieId lost = crashOneOf(cluster, bench, ledger);
 
-            bench.untilWhole(List.of(ledger), lost);
+            bench.awaitRepaired(List.of(ledger), lost);
 
             assertThat(bench.copies(ledger)).isEqualTo(3 * ENTRIES);
             assertThat(ours.progress().entries()).isEqualTo(ENTRIES);

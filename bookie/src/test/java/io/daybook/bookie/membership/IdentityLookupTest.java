@@ -36,7 +36,7 @@ final class IdentityLookupTest {
     private ClusterLayout cluster = newCluster();
 
     @Test
-    void namesNewBookiesInTheOrderInWhichTheyCome() {
+    void newBookiesGetConsecutiveIds() {
         assertThat(start(node)).isEqualTo(new Identity(FIRST, 1, false, LAYOUT));
         assertThat(start(world.node("m2")).bookie()).hasToString("b2");
         world.await(configured(new BookieId("b3"), world.node("m3")));
@@ -49,7 +49,7 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void aCrashAtAnyStepOfTheFirstStartLeavesOneBookieWithOneName() {
+    void aCrashAtAnyStepOfTheFirstStartLeavesOneBookieWithOneId() {
         int steps = 0;
         for (CrashOutcome outcome : CrashOutcome.values()) {
             for (int crashAfter = 0; ; crashAfter++) {
@@ -75,7 +75,7 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void manyThatStartAtOnceGetNamesOfTheirOwnWhateverRepliesAreLost() {
+    void concurrentStartsGetDistinctIdsDespiteLostResponses() {
         for (long seed = 0; seed < 40; seed++) {
             world = new SimWorld(seed, SimMode.UNIFORM, SimFaults.none());
             node = world.node("m1");
@@ -95,11 +95,11 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void aBookieKeepsTheNameThatItsDirectoriesHaveWhereverItListens() {
+    void aBookieKeepsItsIdWhenItsAddressChanges() {
         // Older versions used the address as the id.
         BookieId old = new BookieId("m1:3181");
         world.await(configured(old, node));
-        note(old, "m1", 3181);
+        recordAddress(old, "m1", 3181);
 
         Identity moved = world.await(Identity.establish(null, LAYOUT, false, places(node, "m9", 4181)));
 
@@ -107,13 +107,13 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void emptyDirectoriesAtTheAddressOfAKnownBookieAreThatOnesLoss_RG34() {
+    void emptyDirectoriesAtAKnownAddressCountAsLostData_RG34() {
         for (BookieId name : List.of(new BookieId("m1:3181"), FIRST)) {
             freshWorld(34);
             world.await(configured(name, node));
             if (name.equals(FIRST)) {
                 // An id that is an address needs no entry in the address registry.
-                note(name, "m1", 3181);
+                recordAddress(name, "m1", 3181);
             }
             loseDisks();
 
@@ -128,9 +128,9 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void theNameOfADecommissionedBookieIsNotUsedAgain() {
+    void theIdOfADecommissionedBookieIsNotReused() {
         start(node);
-        note(FIRST, "m1", 3181);
+        recordAddress(FIRST, "m1", 3181);
         world.await(new CookieStore(node.metaStore(), cluster).delete(FIRST, 0, loop(node)));
         assertThatThrownBy(() -> start(node))
                 .isInstanceOf(Refused.class)
@@ -141,7 +141,7 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void onlyLookingChangesNothing() {
+    void findChangesNothing() {
         assertThat(world.await(Identity.find(LAYOUT, places(node, "m1", 3181)))).isNull();
         assertThat(node.disk().exists(Layout.identity(LAYOUT.journal()))).isFalse();
         start(node);
@@ -186,7 +186,7 @@ final class IdentityLookupTest {
         LAYOUT.all().forEach(node.disk()::wipe);
     }
 
-    private void note(BookieId bookie, String host, int port) {
+    private void recordAddress(BookieId bookie, String host, int port) {
         world.await(
                 new BookieAddresses(node.metaStore(), cluster).publish(bookie, new HostPort(host, port), loop(node)));
     }

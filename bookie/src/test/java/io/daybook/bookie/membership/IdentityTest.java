@@ -37,7 +37,7 @@ final class IdentityTest {
     private ClusterLayout cluster = newCluster();
 
     @Test
-    void makesANewBookieAndKnowsItAgain() {
+    void createsANewBookieAndRecognizesItAtTheNextStart() {
         Identity made = start(BOOKIE, LAYOUT);
 
         BookieIdentity stored = stored(BOOKIE);
@@ -83,7 +83,7 @@ final class IdentityTest {
      * against is a start that requires either a complete identity or none at all.
      */
     @Test
-    void rg35ACrashAtAnyStepOfTheFirstStartIsMadeGoodByTheNext() {
+    void rg35TheNextStartCompletesAnInterruptedFirstStart() {
         Lesson.of(this::crashesAtEveryStepOfTheFirstStart)
                 .holds(this::start)
                 .fails(
@@ -132,7 +132,7 @@ final class IdentityTest {
     }
 
     @Test
-    void repliesMayBeLostWhileABookieIsMade() {
+    void creationToleratesLostResponses() {
         for (long seed = 0; seed < 60; seed++) {
             SimFaults faults = SimFaults.none();
             faults.metaLostReply = 400_000;
@@ -200,7 +200,7 @@ final class IdentityTest {
     }
 
     @Test
-    void whatIsInADirectoryDecidesNotItsPath() {
+    void directoriesAreRecognizedByContentNotByPath() {
         start(BOOKIE, LAYOUT);
         assertThat(new String(node.disk().content(Layout.identity(LAYOUT.data())), StandardCharsets.UTF_8))
                 .as("as written before there were generations")
@@ -225,7 +225,7 @@ final class IdentityTest {
     }
 
     @Test
-    void keepsTheOrderInWhichDirectoriesWereFirstNamed() {
+    void keepsTheOriginalOrderOfDirectories() {
         Path journal = Path.of("/journal");
         Path one = Path.of("/one");
         Path two = Path.of("/two");
@@ -239,7 +239,7 @@ final class IdentityTest {
     }
 
     @Test
-    void refusesACopyFromBeforeTheDirectoryWasLastInUseWhereverItLies() {
+    void refusesACopyFromAnEarlierGenerationAtAnyPath() {
         for (boolean moved : List.of(false, true)) {
             freshWorld(5);
             start(BOOKIE, LAYOUT);
@@ -264,7 +264,7 @@ final class IdentityTest {
     }
 
     @Test
-    void renewsNothingUnlessAllDirectoriesAreThoseItWasUsing() {
+    void incrementsTheGenerationOnlyIfAllDirectoriesAreCurrent() {
         start(BOOKIE, LAYOUT);
         renew(LAYOUT);
         byte[] old = node.disk().content(Layout.identity(LAYOUT.data()));
@@ -313,7 +313,7 @@ final class IdentityTest {
     }
 
     @Test
-    void refusesToMakeABookieOfADirectoryThatIsNotEmpty() {
+    void refusesToCreateABookieInANonEmptyDirectory() {
         write(Path.of("/data/holiday.jpg"), new byte[] {1});
 
         assertRefused(BOOKIE, LAYOUT, "/data is not empty, it contains 'holiday.jpg'");
@@ -341,7 +341,7 @@ final class IdentityTest {
     }
 
     @Test
-    void ofTwoThatMakeTheSameBookieAtMostOneSucceeds() {
+    void atMostOneOfTwoConcurrentCreationsSucceeds() {
         for (int seed = 0; seed < 50; seed++) {
             freshWorld(seed);
             SimNode twin = world.node("b1-twin");
@@ -429,7 +429,7 @@ final class IdentityTest {
     }
 
     private void renew(Layout layout) {
-        world.await(new Identity(BOOKIE, 1, false, layout).renew(places(node, loop())));
+        world.await(new Identity(BOOKIE, 1, false, layout).incrementGeneration(places(node, loop())));
     }
 
     private void moveDirectory(Path from, Path to) {

@@ -35,7 +35,7 @@ final class RegistrationTest {
     private ClusterLayout cluster = newCluster();
 
     @Test
-    void standsOnTheListWithWhatTheBookieCanDo() {
+    void registersTheAddressAndProperties() {
         world.await(register(node, 1));
 
         var found = world.await(registry(node).find(BOOKIE, node.loop("meta")));
@@ -58,7 +58,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void putsANodeBackThatSomebodyRemoved() {
+    void recreatesADeletedNode() {
         world.await(register(node, 1));
 
         world.await(world.node("admin")
@@ -70,7 +70,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void takesThePlaceOfItsDeadProcessAtOnceAndKeepsItWhenThatSessionEnds() {
+    void replacesTheNodeOfADeadProcessWithoutWaitingForItsSession() {
         for (boolean wasReadOnly : List.of(false, true)) {
             world = new SimWorld(2);
             node = world.node("b1");
@@ -94,7 +94,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void isBackSoonThoughTheMetadataStoreComesAndGoes() {
+    void registersAfterARestartDespiteRepeatedMetadataOutages() {
         world.await(register(node, 1));
         // ZooKeeper servers restart the timeout of every session when they restart.
         world.metadata().sessionTimeout(Duration.ofMinutes(5));
@@ -113,7 +113,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void knowsANodeOfItsOwnEarlierSession() {
+    void replacesANodeOfItsOwnEarlierSessionWithoutAProbe() {
         world.await(register(node, 1));
         long before = owner(false);
         // ZooKeeper servers restart the timeout of every session when they restart.
@@ -128,7 +128,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void refusesToStartBesideALivingTwin() {
+    void refusesToStartWhileAnotherProcessHasTheSameId() {
         world.await(register(node, 1));
         long before = owner(false);
 
@@ -141,7 +141,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void livesThoughItPausesOrHasASlowWayToTheMetadataStore() {
+    void respondsToAProbeDespiteAPauseOrASlowConnection() {
         Duration slow = Duration.ofMillis(170);
         List<Runnable> troubles = List.of(() -> node.pause(Duration.ofSeconds(1)), () -> {
             world.network().latency("b1", SimWorld.METADATA, slow);
@@ -164,7 +164,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void staysOutOfAnotherClusterAtTheSamePlaceUntilItsOwnIsBack() {
+    void doesNotRegisterInADifferentClusterAtTheSameUri() {
         var same = world.await(SameClusterStore.open(node.metaStore(), URI, node.loop("meta")));
         world.await(register(same, node, 1));
 
@@ -185,7 +185,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void staysOutOfAClusterThatWasMadeAnewWithinOneSession() {
+    void doesNotRegisterInAClusterRecreatedDuringItsSession() {
         var same = world.await(SameClusterStore.open(node.metaStore(), URI, node.loop("meta")));
         world.await(register(same, node, 1));
         SimNode admin = world.node("admin");
@@ -202,7 +202,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void movesBetweenTheListsAndIsNeverOnNone() {
+    void staysRegisteredWhileItSwitchesToReadOnlyAndBack() {
         Registration registration = world.await(register(node, 1));
         world.observe(each -> {
             if (world.metadata().node("/ledgers/available/b1:3181") == null
@@ -225,7 +225,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void leavesTheListWhenItStopsAndStaysOff() {
+    void unregistersPermanentlyWhenItStops() {
         Registration registration = world.await(register(node, 1));
 
         world.await(registration.stop());
@@ -236,7 +236,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void anOutageOfTheMetadataStoreDuringTheStartIsWaitedThrough() {
+    void startWaitsForTheEndOfAMetadataOutage() {
         world.metadata().outage(true);
         Promise<Registration> starting = register(node, 1);
         world.runFor(Duration.ofSeconds(3));
@@ -248,7 +248,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void isOnItsListOnceAllFaultsHaveEnded() {
+    void isRegisteredCorrectlyOnceAllFaultsHaveEnded() {
         for (long seed = 0; seed < 60; seed++) {
             world = new SimWorld(seed);
             node = world.node("b1");
@@ -279,7 +279,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void aClientThatFollowsSeesTheBookieComeAndGo() {
+    void aWatchingClientSeesEveryChangeOfTheRegistration() {
         SimNode client = world.node("client");
         BookieRegistry registry = registry(client);
         assertThat(world.await(registry.follow(client.loop("meta"))).writable()).isEmpty();

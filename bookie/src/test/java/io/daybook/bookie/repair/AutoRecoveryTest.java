@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 final class AutoRecoveryTest {
 
     @Test
-    void whatABookieHadIsMadeGoodByTheOthers() {
+    void copiesOfALostBookieAreReReplicated() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(4));
                 RepairBench bench = new RepairBench(cluster.uri())) {
             List<LedgerId> ledgers = new ArrayList<>();
@@ -32,7 +32,7 @@ final class AutoRecoveryTest {
             AutoRecovery one = bench.repair(new BookieId("one"));
             AutoRecovery other = bench.repair(new BookieId("other"));
 
-            bench.untilWhole(ledgers, gone);
+            bench.awaitRepaired(ledgers, gone);
 
             for (int i = 0; i < ledgers.size(); i += 2) {
                 assertThat(bench.copies(ledgers.get(i))).isEqualTo(3 * new int[] {0, 1, 7, 100}[i / 2]);
@@ -44,12 +44,12 @@ final class AutoRecoveryTest {
     }
 
     @Test
-    void copiesThatNobodyMissesAreFoundAndMade() {
+    void unreportedMissingCopiesAreFoundAndRepaired() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(4));
                 RepairBench bench = new RepairBench(cluster.uri())) {
             LedgerId ledger = bench.sealed(Replication.DEFAULT, 7);
             // The metadata now lists a bookie that has no copies.
-            bench.pretend(ledger);
+            bench.assignToEmptyBookie(ledger);
             CopyAudit audit = new CopyAudit(bench.access());
             assertThat(Awaiting.real(audit.of(ledger)).missing()).hasSize(1);
 
@@ -75,19 +75,19 @@ final class AutoRecoveryTest {
             cluster.crash(cluster.numberOf(lost));
             AutoRecovery recovery = bench.repair(new BookieId("one"));
 
-            bench.untilWhole(List.of(ledger), lost);
+            bench.awaitRepaired(List.of(ledger), lost);
 
             assertThat(bench.record(ledger).lastFragment().bookies()).contains(expected);
             assertThat(recovery.progress().entries()).isEqualTo(7);
 
             // Ends the maintenance window.
             Awaiting.real(orders.update(expected, before -> before.withMaintenance(1), bench.loop()));
-            RepairSettings power = new RepairSettings(
+            RepairSettings repairSwitch = new RepairSettings(
                     bench.access().store(), bench.access().store().cluster());
-            Awaiting.real(power.setEnabled(false, bench.loop()));
+            Awaiting.real(repairSwitch.setEnabled(false, bench.loop()));
             // Writing the switch triggers a round of the auditor.
-            Awaiting.real(power.setEnabled(true, bench.loop()));
-            bench.untilWhole(List.of(ledger), expected);
+            Awaiting.real(repairSwitch.setEnabled(true, bench.loop()));
+            bench.awaitRepaired(List.of(ledger), expected);
         }
     }
 }

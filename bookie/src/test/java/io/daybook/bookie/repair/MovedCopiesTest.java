@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 final class MovedCopiesTest {
 
     @Test
-    void aBookieThatReturnsDropsWhatOthersHaveTakenOver() {
+    void aReturningBookieDropsCopiesThatWereReReplicated() {
         EmbeddedBookies.Options options = RepairBench.idle(4)
                 .tuned(config -> config.withGc(new GcConfig(Duration.ofSeconds(1), Duration.ofMillis(100))));
         try (EmbeddedBookies cluster = EmbeddedBookies.start(options);
@@ -25,13 +25,13 @@ final class MovedCopiesTest {
             BookieId away = bench.record(moved).lastFragment().bookies().get(0);
             cluster.crash(cluster.numberOf(away));
             bench.repair(new BookieId("one"));
-            bench.untilWhole(List.of(moved), away);
+            bench.awaitRepaired(List.of(moved), away);
 
             cluster.restart(cluster.numberOf(away));
             // This ledger is on all bookies and cannot be moved, so the bookie keeps it.
             LedgerId other = bench.sealed(new Replication(4, 4, 4), 7);
 
-            bench.until(() -> bench.knows(away, moved).thenApply(known -> !known));
+            bench.until(() -> bench.storesLedger(away, moved).thenApply(known -> !known));
             assertThat(bench.copies(moved)).isEqualTo(21);
             assertThat(bench.copies(other)).isEqualTo(28);
         }

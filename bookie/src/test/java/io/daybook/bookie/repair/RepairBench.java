@@ -124,7 +124,7 @@ public final class RepairBench implements AutoCloseable {
     }
 
     /** Changes the metadata of {@code ledger} so that its first slot lists a bookie that has none of its entries. */
-    void pretend(LedgerId ledger) {
+    void assignToEmptyBookie(LedgerId ledger) {
         LedgerMetadataStore records = access.home().metadata();
         Versioned<LedgerMetadata> now = Awaiting.real(records.readLinearizable(ledger, loop));
         List<BookieId> bookies = new ArrayList<>(now.value().lastFragment().bookies());
@@ -169,7 +169,7 @@ public final class RepairBench implements AutoCloseable {
     }
 
     /** Waits until no ledger is marked for repair, and none of {@code ledgers} lists the bookie {@code gone}. */
-    public void untilWhole(List<LedgerId> ledgers, BookieId gone) {
+    public void awaitRepaired(List<LedgerId> ledgers, BookieId gone) {
         until(() -> statusNow().thenCompose(status -> {
             CompletableFuture<Boolean> whole = CompletableFuture.completedFuture(status.marked() == 0);
             for (LedgerId ledger : ledgers) {
@@ -198,7 +198,7 @@ public final class RepairBench implements AutoCloseable {
     }
 
     /** Completes with whether {@code bookie} stores any data of {@code ledger}. */
-    CompletableFuture<Boolean> knows(BookieId bookie, LedgerId ledger) {
+    CompletableFuture<Boolean> storesLedger(BookieId bookie, LedgerId ledger) {
         return ask(bookie, ledger, 0).thenApply(answer -> answer.status() != Status.NO_SUCH_LEDGER);
     }
 

@@ -52,7 +52,7 @@ final class RepairConfigTest {
     }
 
     @Test
-    void refusesWhatCannotBe() {
+    void rejectsInvalidValues() {
         assertThatThrownBy(() -> new RepairConfig(true, Duration.ofSeconds(-1), DataSize.mebibytes(1), false))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new RepairConfig(true, Duration.ZERO, DataSize.bytes(0), false))

@@ -31,24 +31,24 @@ final class UnreadableEntriesTest {
     }
 
     @Test
-    void nothingIsSplitWhereAllCanBeRead() {
+    void aFullyReadableFragmentIsNotSplit() {
         assertThat(unreadable.tooMany(100)).isFalse();
         assertThat(keeping(99)).containsExactly(0L);
     }
 
     @Test
-    void runsAreSplitOffInWhateverOrderTheirEntriesAreFound() {
+    void rangesAreSplitOffRegardlessOfTheOrderOfTheirEntries() {
         for (long entry : new long[] {99, 52, 50, 0, 51}) {
             unreadable.add(entry, "b2 is damaged");
         }
 
         assertThat(keeping(99)).containsExactly(0L, 1L, 50L, 53L, 99L);
-        assertThat(unreadable.words()).isEqualTo("entries 0, 50 to 52, 99 cannot be read: b2 is damaged");
+        assertThat(unreadable.describe()).isEqualTo("entries 0, 50 to 52, 99 cannot be read: b2 is damaged");
     }
 
     /** Too many ranges can be found at the very end of a copy, when it is too late to stop early. */
     @Test
-    void everythingFromTheLastRunThatIsSplitOffKeepsItsBookies() {
+    void entriesAfterTheLastSplitRangeKeepTheOldEnsemble() {
         for (int i = 1; i <= 20; i++) {
             unreadable.add(i * 1_000, "b2 is damaged");
         }
@@ -57,13 +57,13 @@ final class UnreadableEntriesTest {
     }
 
     @Test
-    void aBookieThatCanReadNothingSplitsNothing() {
+    void aCompletelyUnreadableFragmentIsNotSplit() {
         for (int i = 1; i <= 1_000; i++) {
             assertThat(unreadable.tooMany(i)).isFalse();
             unreadable.add(i, "b2 is damaged");
         }
         assertThat(unreadable.tooMany(1_001)).isTrue();
-        unreadable.cut();
+        unreadable.stoppedEarly();
 
         UnreadableEntries.Split split = unreadable.split(FRAGMENT, 99_999, new TreeMap<>(Map.of(0, FRESH)));
         assertThat(split.pieces()).containsExactly(FRAGMENT);

@@ -57,7 +57,7 @@ final class DecommissionCommand extends SingleBookieCommand {
         Loop loop = access.home().loop();
         Versioned<Cookie> cookie = cookie(access, bookie);
         Drain drain = new Drain(access, bookie);
-        Drain.Left left = drain.step(true).join();
+        Drain.Remaining left = drain.step(true).join();
         if (left.ledgers() > 0) {
             LedgerOwners owners = new LedgerOwners(access);
             String examples = drain.pending().join().stream()

@@ -59,7 +59,7 @@ final class DrainCommand extends SingleBookieCommand {
                 checkRepairIsOn(access);
             }
             Drain drain = new Drain(access, bookie);
-            Drain.Left all = survey(drain, bookie, access);
+            Drain.Remaining all = survey(drain, bookie, access);
             if (!dryRun) {
                 if (registered.takesOrders()) {
                     new OperatorCommandStore(access.store(), access.store().cluster())
@@ -89,8 +89,8 @@ final class DrainCommand extends SingleBookieCommand {
     }
 
     /** Prints and returns how much data has to move. Fails the command if there are too few other writable bookies. */
-    static Drain.Left survey(Drain drain, BookieId bookie, RepairAccess access) {
-        Drain.Left all = drain.step(true).join();
+    static Drain.Remaining survey(Drain drain, BookieId bookie, RepairAccess access) {
+        Drain.Remaining all = drain.step(true).join();
         long others = access.registry().members().writable().keySet().stream()
                 .filter(other -> !other.equals(bookie))
                 .count();
@@ -107,7 +107,7 @@ final class DrainCommand extends SingleBookieCommand {
     }
 
     /** Marks the bookie's ledgers for repair and waits until all have moved. Fails if repair is switched off. */
-    static void follow(Drain drain, Drain.Left all, RepairAccess access) {
+    static void follow(Drain drain, Drain.Remaining all, RepairAccess access) {
         int left = all.ledgers();
         do {
             left = followProgress(drain, left, access);
@@ -124,14 +124,14 @@ final class DrainCommand extends SingleBookieCommand {
     private static int followProgress(Drain drain, int total, RepairAccess access) {
         try (Progress progress = new Progress("moving", "ledgers", total, SystemClock.INSTANCE)) {
             // A step marks all ledgers, which can take long. The first ones move in the meantime.
-            Promise<Drain.Left> marking = drain.step(false);
+            Promise<Drain.Remaining> marking = drain.step(false);
             long movedBefore = drain.moved().join();
             long shown = 0;
             while (!marking.isDone()) {
                 Async.delay(access.home().loop(), POLL_INTERVAL).join();
                 shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
             }
-            Drain.Left left = marking.join();
+            Drain.Remaining left = marking.join();
             int stalled = 0;
             while (left.ledgers() > 0 && !isStalled(left, stalled)) {
                 int before = left.ledgers();
@@ -147,7 +147,7 @@ final class DrainCommand extends SingleBookieCommand {
      * Returns whether the drain has stalled. Copying a large ledger may take several polls, but if only open ledgers
      * are left, their live writers replace the bookie within one poll.
      */
-    private static boolean isStalled(Drain.Left left, int pollsWithoutProgress) {
+    private static boolean isStalled(Drain.Remaining left, int pollsWithoutProgress) {
         return pollsWithoutProgress >= (left.open() == left.ledgers() ? 1 : STALLED_POLLS);
     }
 
@@ -199,7 +199,7 @@ final class DrainCommand extends SingleBookieCommand {
         return use.describe(pending.ledger()) + ": " + reason;
     }
 
-    private static Drain.Left poll(Drain drain, RepairAccess access) {
+    private static Drain.Remaining poll(Drain drain, RepairAccess access) {
         checkRepairIsOn(access);
         Async.delay(access.home().loop(), POLL_INTERVAL).join();
         return drain.step(false).join();

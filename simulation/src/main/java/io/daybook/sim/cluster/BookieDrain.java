@@ -29,7 +29,7 @@ final class BookieDrain {
     private final Runnable whenEmpty;
     private final PeriodicTask polls;
     private @Nullable RepairAccess access;
-    private Drain.@Nullable Left left;
+    private Drain.@Nullable Remaining left;
     private int emptyPolls;
 
     /** Starts the drain. {@code whenEmpty} runs once no ledger names the bookie. */

@@ -8,7 +8,7 @@ import io.daybook.sim.SimWorld;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-class CopyPaceTest {
+class CopyThrottleTest {
     private static final int ENTRY = 1 << 10;
     private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -18,7 +18,7 @@ class CopyPaceTest {
     private int open;
 
     @Test
-    void copiesMoreAtOnceAsLongAsNoneWaits() {
+    void windowGrowsWhileCopiesDoNotQueue() {
         copyFor(DataSize.gibibytes(1), 1_000, Duration.ofSeconds(5));
 
         // Copying one entry at a time would reach only 1,000 per second.
@@ -26,7 +26,7 @@ class CopyPaceTest {
     }
 
     @Test
-    void leavesRoomWhereOneCopyWaitsForTheOther() {
+    void windowStaysSmallWhenCopiesQueue() {
         copyFor(DataSize.gibibytes(1), 1, Duration.ofSeconds(5));
 
         // The window stays small, but the single server is never idle.
@@ -35,7 +35,7 @@ class CopyPaceTest {
     }
 
     @Test
-    void keepsToItsRate() {
+    void staysWithinTheConfiguredRate() {
         copyFor(DataSize.mebibytes(1), 1_000, Duration.ofSeconds(5));
 
         assertThat(perSecond()).isBetween(1_000L, 1_050L);
@@ -43,7 +43,7 @@ class CopyPaceTest {
 
     /** Simulates copying for {@code time}. Each entry occupies one of the {@code servers} for a millisecond. */
     private void copyFor(DataSize rate, int servers, Duration time) {
-        CopyPace pace = new CopyPace(rate, loop);
+        CopyThrottle pace = new CopyThrottle(rate, loop);
         long[] freeNanos = new long[servers];
         loop.execute(() -> copy(pace, freeNanos));
         world.runFor(time);
@@ -55,8 +55,8 @@ class CopyPaceTest {
         return done;
     }
 
-    private void copy(CopyPace pace, long[] freeNanos) {
-        while (pace.enter(() -> copy(pace, freeNanos))) {
+    private void copy(CopyThrottle pace, long[] freeNanos) {
+        while (pace.tryAcquire(() -> copy(pace, freeNanos))) {
             open++;
             long began = loop.clock().nanos();
             int server = 0;

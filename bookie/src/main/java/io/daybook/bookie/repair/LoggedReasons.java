@@ -9,21 +9,21 @@ import java.util.TreeSet;
  *
  * <p>Thread safety: confined to one loop.
  */
-final class ToldReasons {
+final class LoggedReasons {
     static final int MAX = 100;
 
-    private final Set<String> told = new TreeSet<>();
+    private final Set<String> logged = new TreeSet<>();
 
     /** Records {@code reason}, and returns true if it has not been logged yet. */
     boolean isNew(String reason) {
-        if (told.size() == MAX) {
-            told.clear();
+        if (logged.size() == MAX) {
+            logged.clear();
         }
-        return told.add(reason);
+        return logged.add(reason);
     }
 
     /** Forgets all reasons, so that each is logged again the next time it occurs. */
-    void forget() {
-        told.clear();
+    void clear() {
+        logged.clear();
     }
 }

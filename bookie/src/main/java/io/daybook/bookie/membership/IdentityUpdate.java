@@ -6,7 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
 import io.daybook.bookie.BookieException.Refused;
 import io.daybook.bookie.disk.Layout;
-import io.daybook.bookie.membership.IdentityNodes.Known;
+import io.daybook.bookie.membership.IdentityNodes.Stored;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MalformedMetadataException;
@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: an instance is used once, and is confined to its loop.
  */
-final class IdentityRaise {
-    private static final Logger LOG = LoggerFactory.getLogger(IdentityRaise.class);
+final class IdentityUpdate {
+    private static final Logger LOG = LoggerFactory.getLogger(IdentityUpdate.class);
 
     private final BookieId bookie;
     private final Layout layout;
@@ -35,36 +35,36 @@ final class IdentityRaise {
     private final Loop loop;
     private final List<DirectoryFiles> directories;
     // The identity in each directory, by path. Directories without a readable identity are absent.
-    private final TreeMap<String, BookieIdentity> found = new TreeMap<>();
+    private final TreeMap<String, BookieIdentity> identities = new TreeMap<>();
     private final TreeMap<String, String> ids = new TreeMap<>();
     // The highest generation in any directory.
     private long generation;
 
-    IdentityRaise(Identity identity, Identity.Places places) {
+    IdentityUpdate(Identity identity, Identity.Places context) {
         this.bookie = identity.bookie();
         this.layout = identity.directories();
-        this.cookie = IdentityCheck.cookie(bookie, layout, places.cluster());
-        this.nodes = new IdentityNodes(bookie, places);
-        this.entropy = places.entropy();
-        this.loop = places.loop();
-        this.directories = DirectoryFiles.of(layout, places);
+        this.cookie = IdentityCheck.cookie(bookie, layout, context.cluster());
+        this.nodes = new IdentityNodes(bookie, context);
+        this.entropy = context.entropy();
+        this.loop = context.loop();
+        this.directories = DirectoryFiles.of(layout, context);
     }
 
     /**
-     * Writes the next incarnation to the directories only. Every later start then detects a loss, until {@link #raise}
+     * Writes the next incarnation to the directories only. Every later start then detects a loss, until {@link #increment}
      * has completed.
      */
     Promise<Void> begin() {
         return readAll().thenCompose(known -> {
             BookieIdentity next = next(known, 1);
-            tellLoss(Objects.requireNonNull(known.identity()).value());
+            logLostDirectories(Objects.requireNonNull(known.identity()).value());
             return write(next, false);
         });
     }
 
-    private void tellLoss(BookieIdentity last) {
+    private void logLostDirectories(BookieIdentity last) {
         for (DirectoryFiles files : directories) {
-            BookieIdentity own = found.get(files.name());
+            BookieIdentity own = identities.get(files.name());
             if (own == null) {
                 LOG.error("directory {} of bookie {} is empty: its data is lost", files.name(), bookie);
             } else if (!IdentityCheck.isLatest(own, last) && own.incarnation() <= last.incarnation()) {
@@ -83,7 +83,7 @@ final class IdentityRaise {
      * @param renewal whether to increment only the generation. In that case nothing is changed unless all directories
      *     are still those that the bookie used last.
      */
-    Promise<Identity> raise(boolean renewal) {
+    Promise<Identity> increment(boolean renewal) {
         return readAll().thenCompose(known -> {
             BookieIdentity next = next(known, renewal ? 0 : 1);
             if (renewal) {
@@ -97,24 +97,24 @@ final class IdentityRaise {
      * Writes the identity files of added directories, and records them in the metadata store. No data was lost, so the
      * incarnation stays the same.
      */
-    Promise<Identity> adopt() {
+    Promise<Identity> addDirectories() {
         return readAll().thenCompose(known -> commit(known, next(known, 0), false));
     }
 
-    private Promise<Identity> commit(Known known, BookieIdentity next, boolean renewal) {
+    private Promise<Identity> commit(Stored known, BookieIdentity next, boolean renewal) {
         return write(next, renewal)
                 .thenCompose(written -> nodes.replace(known, cookie, next))
                 .thenApply(replaced -> new Identity(bookie, next.incarnation(), false, layout));
     }
 
     /** Reads the identity of each directory, and then the bookie's nodes in the metadata store. */
-    private Promise<Known> readAll() {
-        return DirectoryFiles.look(directories, loop).thenCompose(contents -> {
-            for (DirectoryFiles.Found content : contents) {
+    private Promise<Stored> readAll() {
+        return DirectoryFiles.readContents(directories, loop).thenCompose(contents -> {
+            for (DirectoryFiles.Contents content : contents) {
                 String name = DirectoryFiles.name(content.directory());
-                BookieIdentity own = read(content.identity());
+                BookieIdentity own = decodeOrNull(content.identity());
                 if (own != null) {
-                    found.put(name, own);
+                    identities.put(name, own);
                     generation = Math.max(generation, own.generation());
                 }
                 ids.put(name, own == null ? ClusterLayout.randomId(entropy) : own.directoryId());
@@ -129,7 +129,7 @@ final class IdentityRaise {
      */
     private void checkInUse(BookieIdentity last) {
         for (DirectoryFiles files : directories) {
-            BookieIdentity own = found.get(files.name());
+            BookieIdentity own = identities.get(files.name());
             if (own == null || !IdentityCheck.isLatest(own, last)) {
                 throw new Refused(
                         "directory %s is not the one that bookie %s was using last: its disk may have been unmounted; mount the right disk, and restart the bookie"
@@ -139,7 +139,7 @@ final class IdentityRaise {
     }
 
     /** Returns null if the identity is absent or unreadable. Such a directory gets a new id; all others keep theirs. */
-    private static @Nullable BookieIdentity read(byte @Nullable [] identity) {
+    private static @Nullable BookieIdentity decodeOrNull(byte @Nullable [] identity) {
         try {
             return identity == null ? null : BookieIdentity.decode(identity);
         } catch (MalformedMetadataException unreadable) {
@@ -147,15 +147,16 @@ final class IdentityRaise {
         }
     }
 
-    private BookieIdentity next(Known known, int incarnations) {
+    private BookieIdentity next(Stored known, int incarnationIncrement) {
         if (known.cookie() == null || known.identity() == null) {
-            throw new Refused("cannot update the identity of bookie %s: it has just been decommissioned".formatted(bookie));
+            throw new Refused(
+                    "cannot update the identity of bookie %s: it has just been decommissioned".formatted(bookie));
         }
         BookieIdentity last = known.identity().value();
         return new BookieIdentity(
                 bookie,
                 last.instanceId(),
-                last.incarnation() + incarnations,
+                last.incarnation() + incarnationIncrement,
                 Math.max(generation, last.generation()) + 1,
                 ids,
                 true);

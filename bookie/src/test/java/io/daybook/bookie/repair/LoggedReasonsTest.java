@@ -4,22 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-final class ToldReasonsTest {
-    private final ToldReasons reasons = new ToldReasons();
+final class LoggedReasonsTest {
+    private final LoggedReasons reasons = new LoggedReasons();
 
     @Test
-    void aReasonThatManyLedgersHaveIsToldOnce() {
+    void aReasonThatManyLedgersShareIsLoggedOnce() {
         assertThat(reasons.isNew("no bookie can take the copies")).isTrue();
         assertThat(reasons.isNew("no bookie can take the copies")).isFalse();
         assertThat(reasons.isNew("entry 5 cannot be read")).isTrue();
 
-        reasons.forget();
+        reasons.clear();
         assertThat(reasons.isNew("no bookie can take the copies")).isTrue();
     }
 
     @Test
-    void aNewReasonIsToldHoweverManyThereWere() {
-        for (int i = 0; i < 10 * ToldReasons.MAX; i++) {
+    void aNewReasonIsLoggedEvenWhenTheSetIsFull() {
+        for (int i = 0; i < 10 * LoggedReasons.MAX; i++) {
             assertThat(reasons.isNew("entry %d cannot be read".formatted(i))).isTrue();
         }
     }

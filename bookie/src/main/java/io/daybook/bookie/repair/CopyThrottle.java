@@ -1,0 +1,132 @@
+package io.daybook.bookie.repair;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loop;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Throttles the copying of entries by all repairs on one bookie, so that clients keep their share of disks and network.
+ *
+ * <p>There are two limits. The configured copy rate limits the bytes per second. An adaptive window limits the number
+ * of copies in flight: if the average copy takes longer than the fastest recent one, requests are queuing somewhere,
+ * and the window shrinks.
+ *
+ * <p>Thread safety: confined to its loop.
+ */
+final class CopyThrottle {
+    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_BYTES_IN_FLIGHT = 4 << 20;
+    private static final int MAX_ENTRIES_IN_FLIGHT = 256;
+    // The number of copies that the window allows to queue. Without this margin it could not grow when capacity becomes
+    // free.
+    private static final int QUEUE_MARGIN = 4;
+    // Copying may run this far ahead of the configured rate. Otherwise every entry would need a timer.
+    private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    // The length of a period in which the minimum latency is measured. The current and the previous period count.
+    private static final long LATENCY_PERIOD_NANOS = 10 * SECOND_NANOS;
+
+    private final Loop loop;
+    private final double nanosPerByte;
+    private final Deque<Runnable> waiters = new ArrayDeque<>();
+
+    private double window = QUEUE_MARGIN;
+    private int inFlight;
+    private long rateLimitedUntilNanos;
+    private boolean rateLimited;
+
+    // The copies that have completed since the window was last resized.
+    private int copied;
+    private long copiedBytes;
+    private long copiedNanos;
+
+    private long periodEndNanos;
+    private long minLatencyNanos = Long.MAX_VALUE;
+    private long previousMinLatencyNanos = Long.MAX_VALUE;
+
+    CopyThrottle(DataSize perSecond, Loop loop) {
+        this.loop = loop;
+        this.nanosPerByte = (double) SECOND_NANOS / perSecond.bytes();
+        this.rateLimitedUntilNanos = loop.clock().nanos();
+        this.periodEndNanos = rateLimitedUntilNanos + LATENCY_PERIOD_NANOS;
+    }
+
+    /**
+     * Acquires a permit to copy one entry. The caller must return it with {@link #copied} or {@link #release}.
+     *
+     * @param onAvailable called when a permit is available again, if this call returns false
+     * @return whether the permit was acquired
+     */
+    boolean tryAcquire(Runnable onAvailable) {
+        if (hasCapacity()) {
+            inFlight++;
+            return true;
+        }
+        waiters.add(onAvailable);
+        return false;
+    }
+
+    /**
+     * Releases the permit of an entry that was copied.
+     *
+     * @param bytes the number of bytes written
+     * @param nanos the time since the permit was acquired
+     */
+    void copied(long bytes, long nanos) {
+        long now = loop.clock().nanos();
+        rateLimitedUntilNanos = Math.max(now, rateLimitedUntilNanos) + (long) (bytes * nanosPerByte);
+        copied++;
+        copiedBytes += bytes;
+        copiedNanos += nanos;
+        if (now - periodEndNanos >= 0) {
+            periodEndNanos = now + LATENCY_PERIOD_NANOS;
+            previousMinLatencyNanos = minLatencyNanos;
+            minLatencyNanos = nanos;
+        }
+        minLatencyNanos = Math.min(minLatencyNanos, nanos);
+        if (copied >= window) {
+            resizeWindow();
+        }
+        release(1);
+    }
+
+    /** Releases the permits of {@code entries} entries without recording their latency. */
+    void release(int entries) {
+        inFlight -= entries;
+        wakeWaiters();
+    }
+
+    /**
+     * Moves the window halfway to its target: the number of copies that would be in flight without queuing, plus a
+     * margin.
+     */
+    private void resizeWindow() {
+        double withoutQueuing =
+                window * Math.min(minLatencyNanos, previousMinLatencyNanos) * copied / Math.max(1, copiedNanos);
+        double limit =
+                Math.min(MAX_ENTRIES_IN_FLIGHT, (double) MAX_BYTES_IN_FLIGHT * copied / Math.max(1, copiedBytes));
+        window = Math.max(1, Math.min(limit, (window + withoutQueuing + QUEUE_MARGIN) / 2));
+        copied = 0;
+        copiedBytes = 0;
+        copiedNanos = 0;
+    }
+
+    private boolean hasCapacity() {
+        long delayNanos = rateLimitedUntilNanos - loop.clock().nanos();
+        if (delayNanos > BURST_NANOS && !rateLimited) {
+            rateLimited = true;
+            loop.schedule(delayNanos, () -> {
+                rateLimited = false;
+                wakeWaiters();
+            });
+        }
+        return !rateLimited && inFlight < window;
+    }
+
+    private void wakeWaiters() {
+        while (!waiters.isEmpty() && hasCapacity()) {
+            waiters.remove().run();
+        }
+    }
+}
