@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the position of a {@link LogReader} to its cursor, and keeps background failures until the application's next
- * call.
+ * Commits the position of a {@link LogReader} or {@link CursorReader} to its cursor. If a background commit fails, the
+ * failure is kept and thrown by the application's next call.
  *
  * <p>Thread safety: the application, the auto-commit timer, I/O threads and {@link Daybook#close} all use this object.
  * Commits are submitted under its lock, so that the cursor receives them in increasing order.
@@ -90,7 +90,7 @@ final class Committer {
         }
     }
 
-    /** Commits and waits. The outcome replaces that of earlier background commits. */
+    /** Commits and waits for the result. Failures of earlier background commits are then no longer reported. */
     void commit(long offset) {
         try {
             await(submit(offset));
@@ -144,7 +144,10 @@ final class Committer {
         throwUnreported();
     }
 
-    /** Never throws the same instance twice in a row, because try-with-resources cannot suppress it by itself. */
+    /**
+     * Throws the failure of a background commit, if there is one. Never throws the same instance twice in a row,
+     * because try-with-resources would then try to add the exception to itself as a suppressed exception.
+     */
     private void throwUnreported() {
         Failure failure = unreported;
         if (failure != null) {

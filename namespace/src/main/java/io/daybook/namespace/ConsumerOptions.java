@@ -9,8 +9,7 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Options of a {@link LogReader} that consumes with a cursor. Start from {@link #DEFAULT} and use the {@code with…}
- * methods.
+ * The options of a reader that consumes with a cursor. Start from {@link #DEFAULT} and use the {@code with…} methods.
  *
  * @param cursor how the cursor is acquired, and where a new cursor starts
  * @param reader which missing records are skipped
@@ -32,29 +31,52 @@ public record ConsumerOptions(
         Check.positive("the auto-commit interval", autoCommitInterval);
     }
 
-    /** Returns these options with another position at which the cursor starts if it does not exist yet. */
+    /**
+     * Sets where the cursor is created if it does not exist. An existing cursor keeps its offset.
+     *
+     * @param next the start position
+     * @return a copy of these options with that value
+     */
     public ConsumerOptions withStart(StartPosition next) {
         return withCursor(cursor.withStart(next));
     }
 
-    /** Returns these options with other cursor options, which include the start position. */
+    /**
+     * Sets how the cursor is acquired. This also replaces the start position.
+     *
+     * @param next the cursor options
+     * @return a copy of these options with that value
+     */
     public ConsumerOptions withCursor(CursorOptions next) {
         return new ConsumerOptions(next, reader, autoCommit, autoCommitInterval);
     }
 
-    /** Returns these options with other reader options. */
+    /**
+     * Sets which missing records the reader skips.
+     *
+     * @param next the reader options
+     * @return a copy of these options with that value
+     */
     public ConsumerOptions withReader(ReaderOptions next) {
         return new ConsumerOptions(cursor, next, autoCommit, autoCommitInterval);
     }
 
-    /** Returns these options with auto-commit on or off. The default interval is one second. */
+    /**
+     * Turns auto-commit on or off. With auto-commit, a record counts as processed when the application asks for the
+     * next one. The default interval is one second.
+     *
+     * @param next true to commit automatically
+     * @return a copy of these options with that value
+     */
     public ConsumerOptions withAutoCommit(boolean next) {
         return new ConsumerOptions(cursor, reader, next, autoCommitInterval);
     }
 
     /**
-     * Returns these options with auto-commit on, at the given interval.
+     * Turns auto-commit on, with the given interval.
      *
+     * @param interval the longest delay between processing a record and committing it
+     * @return a copy of these options with auto-commit
      * @throws IllegalArgumentException if {@code interval} is not positive
      */
     public ConsumerOptions withAutoCommit(Duration interval) {

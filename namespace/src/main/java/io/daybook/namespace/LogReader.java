@@ -49,12 +49,23 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         this.offset = reader.offset();
     }
 
-    /** Waits for the next record and returns it. Returns null at the end of a sealed stream. */
+    /**
+     * Waits without a timeout for the next record.
+     *
+     * @return the record, or null at the end of a sealed stream
+     * @throws StreamException if the record cannot be read, the cursor was lost, or the reader was closed
+     */
     public @Nullable ReadRecord next() {
         return next(FOREVER);
     }
 
-    /** Returns the next record, or null if none arrives within {@code maxWait} or a sealed stream has ended. */
+    /**
+     * Waits for the next record.
+     *
+     * @param maxWait how long to wait at the tail
+     * @return the record, or null after the timeout and at the end of a sealed stream
+     * @throws StreamException if the record cannot be read, the cursor was lost, or the reader was closed
+     */
     public @Nullable ReadRecord next(Duration maxWait) {
         ReadRecord next = peek(maxWait, Long.MAX_VALUE);
         peeked = null;
@@ -120,7 +131,12 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         return new RecordIterator(Long.MAX_VALUE);
     }
 
-    /** Returns the records from the reader's position to the current tail. */
+    /**
+     * Finds the current tail of the stream.
+     *
+     * @return the records from the reader's position up to that tail; iterating over them advances this reader
+     * @throws StreamException if the tail cannot be determined
+     */
     public Iterable<ReadRecord> toTail() {
         long tail = await(stream.tail());
         return () -> new RecordIterator(tail);
@@ -163,7 +179,6 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         return reader;
     }
 
-    /** Stops reads and starts the pending auto-commit, before the namespace is closed; any thread. */
     void prepareClose() {
         closed = true;
         committer().flush();

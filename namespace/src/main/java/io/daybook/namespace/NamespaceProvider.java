@@ -3,16 +3,21 @@ package io.daybook.namespace;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Connects to clusters that are named in one way; {@link Daybook#connect} finds it with {@link java.util.ServiceLoader}. */
+/**
+ * The service interface of a client for one URI scheme. {@link Daybook#connect} finds the implementations on the class
+ * path with {@link java.util.ServiceLoader}. Applications do not use this interface.
+ */
 public interface NamespaceProvider {
 
-    /** What its addresses begin with, such as {@code zk+}. */
+    /** Returns the prefix of the URIs that this client supports, such as {@code zk}. */
     String prefix();
 
     /**
-     * Opens the namespace at {@code uri}.
+     * Connects to a cluster.
      *
-     * @param settings text under the names of the configuration file
+     * @param uri a URI that starts with {@link #prefix}
+     * @param settings client settings, with the keys of the configuration file
+     * @return a future with the namespace
      */
     CompletableFuture<Namespace> connect(String uri, Map<?, ?> settings);
 }

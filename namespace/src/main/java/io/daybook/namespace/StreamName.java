@@ -6,20 +6,26 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
- * A stream's name: 1 to 512 bytes of UTF-8, parts separated by {@code /}, no part empty or {@code .} or {@code ..}, no control characters, not
- * starting with a dot.
+ * A valid name of a stream or cursor. A name has 1 to 512 bytes in UTF-8, contains no control characters, and does not
+ * start with a dot. It may consist of several parts that are separated by {@code /}; no part may be empty, {@code .} or
+ * {@code ..}.
  *
  * @param value the name
  */
 public record StreamName(String value) {
     private static final int BYTES_MAX = 512;
 
-    /** Fails with StreamException.Invalid and the rule that is broken. */
+    /**
+     * Validates a name.
+     *
+     * @param value the name
+     * @throws StreamException.Invalid if the name is not valid; the message says which rule it violates
+     */
     public StreamName {
-        Objects.requireNonNull(value, "which stream? Its name is null");
+        Objects.requireNonNull(value, "the stream name must not be null");
         int bytes = value.getBytes(StandardCharsets.UTF_8).length;
-        require(bytes >= 1 && bytes <= BYTES_MAX, value, "it has " + bytes + " bytes and may have 1 to 512");
-        require(value.charAt(0) != '.', value, "names that start with a dot are the system's");
+        require(bytes >= 1 && bytes <= BYTES_MAX, value, "it has " + bytes + " bytes, but must have 1 to 512");
+        require(value.charAt(0) != '.', value, "names that start with a dot are reserved");
         for (String part : value.split("/", -1)) {
             require(!part.isEmpty(), value, "a part between slashes is empty");
             require(!part.equals(".") && !part.equals(".."), value, "a part is '" + part + "'");
@@ -28,14 +34,20 @@ public record StreamName(String value) {
         require(StandardCharsets.UTF_8.newEncoder().canEncode(value), value, "it is not Unicode text");
     }
 
-    /** Two hexadecimal digits that spread names over nodes: the low byte of the CRC32C of the name's UTF-8. */
+    /**
+     * Returns the bucket that spreads names over ZooKeeper nodes: the low byte of the CRC32C of the name's UTF-8
+     * encoding, as two hexadecimal digits.
+     */
     public String bucket() {
         CRC32C crc = new CRC32C();
         crc.update(value.getBytes(StandardCharsets.UTF_8));
         return hex((int) (crc.getValue() & 0xFF));
     }
 
-    /** The name as one node name: all bytes of its UTF-8 but visible ASCII without {@code /} and {@code %} stand as {@code %XX}. */
+    /**
+     * Returns this name percent-encoded for use as the name of a ZooKeeper node. Visible ASCII characters except
+     * {@code /} and {@code %} are kept, and every other byte of the UTF-8 encoding becomes {@code %XX}.
+     */
     public String escaped() {
         StringBuilder out = new StringBuilder();
         for (byte b : value.getBytes(StandardCharsets.UTF_8)) {
@@ -48,7 +60,13 @@ public record StreamName(String value) {
         return out.toString();
     }
 
-    /** Reads what {@link #escaped} wrote. */
+    /**
+     * Decodes the name of a ZooKeeper node.
+     *
+     * @param node the result of {@link #escaped}
+     * @return the stream name
+     * @throws StreamException.Invalid if the decoded name is not valid
+     */
     public static StreamName unescape(String node) {
         byte[] bytes = new byte[node.length()];
         int count = 0;

@@ -1,10 +1,10 @@
 /**
- * Names for streams: which exist, and how they are made, found, opened and deleted.
+ * The entry point of the stream API.
  *
- * <p>Programs start at {@link io.daybook.namespace.Daybook}, whose calls wait for their answers; {@link io.daybook.namespace.Namespace} has the same with futures, and {@code
- * namespace.client} opens one. Only values and
- * interfaces live here. A namespace meets its metadata through {@code MetaStore} and streams through {@code io.daybook.stream}; it knows nothing of
- * bookies or of the proxy. Who may use a stream is not decided anywhere yet.
+ * <p>{@link io.daybook.namespace.Daybook#connect} returns a connection with blocking calls, whose writers and readers
+ * are {@link io.daybook.namespace.LogWriter} and {@link io.daybook.namespace.LogReader}.
+ * {@link io.daybook.namespace.Daybook#connectAsync} returns a {@link io.daybook.namespace.Namespace}, which has the
+ * same calls with futures. Records, options and exceptions are in {@link io.daybook.stream}.
  */
 @NullMarked
 package io.daybook.namespace;

@@ -3,12 +3,12 @@ package io.daybook.stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Conditions on one append request.
+ * The options of one append. Start from {@link #DEFAULT} and use the {@code with…} methods.
  *
- * @param expectedOffset the offset its first record must get, else it is refused with ConditionFailed; {@link #ANY_OFFSET} for none
- * @param mayWait with full queues, true waits for room behind earlier waiters, false is refused with Throttled
- * @param fence refused with FenceRejected if the stream has seen a larger one; see {@link StreamWriter#fence}. {@link #NO_FENCE} for none
- * @param producer under which number it is stored at most once, or null
+ * @param expectedOffset see {@link #withExpectedOffset}
+ * @param mayWait see {@link #withMayWait}
+ * @param fence see {@link #withFence}
+ * @param producer see {@link #withProducer}
  */
 public record AppendOptions(
         long expectedOffset,
@@ -16,27 +16,29 @@ public record AppendOptions(
         long fence,
         @Nullable ProducerSequence producer) {
 
-    /** No condition on the offset. */
+    /** The {@link #expectedOffset} of an append that may be stored at any offset. */
     public static final long ANY_OFFSET = -1;
 
-    /** No condition on the fence. */
+    /** The {@link #fence} of an append that has no fencing token. */
     public static final long NO_FENCE = -1;
 
-    /** No condition; refused when queues are full. */
+    /** Options without an expected offset, a fencing token or a producer. */
     public static final AppendOptions DEFAULT = new AppendOptions(ANY_OFFSET, false, NO_FENCE, null);
 
     public AppendOptions {
         if (expectedOffset < ANY_OFFSET) {
-            throw new IllegalArgumentException("an expected offset is 0 or more, not " + expectedOffset);
+            throw new IllegalArgumentException("the expected offset must not be negative, but is " + expectedOffset);
         }
         if (fence < NO_FENCE) {
-            throw new IllegalArgumentException("a fence is 0 or more, not " + fence);
+            throw new IllegalArgumentException("the fencing token must not be negative, but is " + fence);
         }
     }
 
     /**
-     * Creates options without a fence or a producer.
+     * Creates options without a fencing token or a producer.
      *
+     * @param expectedOffset see {@link #withExpectedOffset}
+     * @param mayWait see {@link #withMayWait}
      * @deprecated use {@link #DEFAULT} with {@link #withExpectedOffset} and {@link #withMayWait}
      */
     @Deprecated
@@ -44,18 +46,48 @@ public record AppendOptions(
         this(expectedOffset, mayWait, NO_FENCE, null);
     }
 
+    /**
+     * Makes the append conditional (compare-and-set). The append fails with {@link StreamException.ConditionFailed}
+     * unless its first record gets the given offset.
+     *
+     * @param next the expected offset, or {@link #ANY_OFFSET} for no condition
+     * @return a copy of these options with that value
+     * @throws IllegalArgumentException if {@code next} is less than {@link #ANY_OFFSET}
+     */
     public AppendOptions withExpectedOffset(long next) {
         return new AppendOptions(next, mayWait, fence, producer);
     }
 
+    /**
+     * Sets what happens if the writer's queue is full. This option never blocks the caller.
+     *
+     * @param next true to let the append wait in a second queue, behind earlier appends; false to fail it with
+     *     {@link StreamException.Throttled}
+     * @return a copy of these options with that value
+     */
     public AppendOptions withMayWait(boolean next) {
         return new AppendOptions(expectedOffset, next, fence, producer);
     }
 
+    /**
+     * Sets the fencing token of the append, such as the term of an elected leader. The append fails with
+     * {@link StreamException.FenceRejected} if the stream has a larger token.
+     *
+     * @param next the token, or {@link #NO_FENCE}
+     * @return a copy of these options with that value
+     * @throws IllegalArgumentException if {@code next} is less than {@link #NO_FENCE}
+     * @see StreamWriter#fence
+     */
     public AppendOptions withFence(long next) {
         return new AppendOptions(expectedOffset, mayWait, next, producer);
     }
 
+    /**
+     * Makes the append idempotent: the stream stores each sequence number of a producer at most once.
+     *
+     * @param next the producer and the sequence number of this append, or null for none
+     * @return a copy of these options with that value
+     */
     public AppendOptions withProducer(@Nullable ProducerSequence next) {
         return new AppendOptions(expectedOffset, mayWait, fence, next);
     }

@@ -1,15 +1,23 @@
 package io.daybook.stream;
 
 /**
- * Where an append request went: its records have the offsets {@code firstOffset} to {@code lastOffset}, and an ack quorum has them on disk.
+ * The result of a successful append. An ack quorum of bookies has the records on disk.
  *
- * @param firstOffset offset of its first record
- * @param lastOffset offset of its last record
- * @param timestamp the time all of them were given, ms since the epoch; 0 for a duplicate
- * @param duplicate true if the stream had it already under this number of its producer. Both offsets are −1 if that was too long ago to be known
+ * @param firstOffset the offset of the first record
+ * @param lastOffset the offset of the last record
+ * @param timestamp the timestamp of all records of the append, in milliseconds since the epoch; 0 for a duplicate
+ * @param duplicate true if an earlier attempt had already stored the records, so that they were not stored again. Both
+ *     offsets are −1 if the stream no longer remembers the offsets of that attempt.
  */
 public record AppendResult(long firstOffset, long lastOffset, long timestamp, boolean duplicate) {
 
+    /**
+     * Creates the result of an append that is not a duplicate.
+     *
+     * @param firstOffset the offset of the first record
+     * @param lastOffset the offset of the last record
+     * @param timestamp the timestamp of the records, in milliseconds since the epoch
+     */
     public AppendResult(long firstOffset, long lastOffset, long timestamp) {
         this(firstOffset, lastOffset, timestamp, false);
     }

@@ -1,11 +1,12 @@
 package io.daybook.stream;
 
-/** How bodies of batches are compressed; the numbers are those of the batch format. */
+/** The compression algorithm for the batches of a stream. */
 public enum Codec {
+    /** No compression. */
     NONE(0),
-    /** LZ4 blocks: the default. */
+    /** LZ4 block compression, which is the default. */
     LZ4(1),
-    /** Zstandard frames: smaller, and several times the work. */
+    /** Zstandard compression, which gives smaller batches than LZ4 and needs several times as much CPU time. */
     ZSTD(2);
 
     private final int number;
@@ -14,7 +15,7 @@ public enum Codec {
         this.number = number;
     }
 
-    /** The number in batch flags. */
+    /** Returns the number that identifies this codec in the header of a stored batch. */
     public int number() {
         return number;
     }

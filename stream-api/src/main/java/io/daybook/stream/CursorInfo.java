@@ -1,12 +1,12 @@
 package io.daybook.stream;
 
 /**
- * A cursor as the cluster has it.
+ * The stored state of a cursor.
  *
- * @param name its name
- * @param offset everything before it is done
- * @param holder who may move it, or an empty word
- * @param kept whether retention waits for it, where {@link Retention#unread} says so
- * @param updatedMillis when it was last written, ms since the epoch
+ * @param name the name of the cursor
+ * @param offset the committed offset; all records before it have been processed
+ * @param holder identifies the consumer that holds the cursor; the empty string if no consumer does
+ * @param kept whether {@link Retention#unread} protects the records that this cursor has not read
+ * @param updatedMillis the time of the last write to the cursor, in milliseconds since the epoch
  */
 public record CursorInfo(String name, long offset, String holder, boolean kept, long updatedMillis) {}

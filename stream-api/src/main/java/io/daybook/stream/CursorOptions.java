@@ -24,35 +24,64 @@ public record CursorOptions(Duration lease, boolean takeOver, boolean kept, Star
     /** @hidden */
     @Internal
     public CursorOptions {
-        Objects.requireNonNull(lease, "a cursor needs a lease, such as 30 s");
-        Objects.requireNonNull(start, "a cursor needs a start position, such as StartPosition.head()");
+        Objects.requireNonNull(lease, "the lease must not be null");
+        Objects.requireNonNull(start, "the start position must not be null");
         Check.argument(
                 lease.compareTo(Duration.ofSeconds(1)) >= 0 && lease.compareTo(Duration.ofDays(1)) <= 0,
                 "a lease of %s is outside 1 s to 1 day",
                 lease);
     }
 
-    /** Creates options with which a new cursor starts at the oldest record. */
+    /**
+     * Creates options with which a new cursor starts at the oldest record.
+     *
+     * @param lease see {@link #withLease}
+     * @param takeOver see {@link #withTakeOver}
+     * @param kept see {@link #withKept}
+     * @throws IllegalArgumentException if the lease is out of range
+     */
     public CursorOptions(Duration lease, boolean takeOver, boolean kept) {
         this(lease, takeOver, kept, StartPosition.head());
     }
 
-    /** Returns these options with another lease. */
+    /**
+     * Sets how long other consumers wait after the holder's last heartbeat before they take the cursor.
+     *
+     * @param next the lease, from 1 s to 1 day
+     * @return a copy of these options with that value
+     * @throws IllegalArgumentException if {@code next} is out of range
+     */
     public CursorOptions withLease(Duration next) {
         return new CursorOptions(next, takeOver, kept, start);
     }
 
-    /** Returns these options with or without takeover from a live holder. */
+    /**
+     * Sets what happens if a live consumer holds the cursor.
+     *
+     * @param next true to fence that consumer and take the cursor immediately; false to wait
+     * @return a copy of these options with that value
+     */
     public CursorOptions withTakeOver(boolean next) {
         return new CursorOptions(lease, next, kept, start);
     }
 
-    /** Returns these options for a cursor that retention does, or does not, wait for. */
+    /**
+     * Sets whether retention keeps the records that the cursor has not read. This applies only to streams with
+     * {@link Retention#unread}.
+     *
+     * @param next true to keep these records
+     * @return a copy of these options with that value
+     */
     public CursorOptions withKept(boolean next) {
         return new CursorOptions(lease, takeOver, next, start);
     }
 
-    /** Returns these options with another position at which a new cursor starts. */
+    /**
+     * Sets where the cursor is created if it does not exist. An existing cursor keeps its offset.
+     *
+     * @param next the start position
+     * @return a copy of these options with that value
+     */
     public CursorOptions withStart(StartPosition next) {
         return new CursorOptions(lease, takeOver, kept, next);
     }

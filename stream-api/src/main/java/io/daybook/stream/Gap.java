@@ -1,21 +1,22 @@
 package io.daybook.stream;
 
 /**
- * Offsets whose records a reader did not deliver, since it was told to go on without them.
+ * A range of offsets that a reader skipped because the records cannot be read. Readers skip records only if their
+ * {@link ReaderOptions} allow it.
  *
- * @param from the first of them
- * @param to the offset behind the last
- * @param reason why
+ * @param from the first missing offset
+ * @param to the offset after the last missing record
+ * @param reason why the records cannot be read
  */
 public record Gap(long from, long to, Reason reason) {
 
-    /** Why records cannot be read. */
+    /** The reasons why records cannot be read. */
     public enum Reason {
-        /** They were truncated before the reader came to them. */
+        /** The records were deleted by truncation or retention before the reader reached them. */
         TRUNCATED,
-        /** No bookie has them any more. */
+        /** No bookie has the records any more. */
         LOST,
-        /** What is stored is damaged on every bookie that has it. */
+        /** Every stored copy of the records is damaged. */
         CORRUPT
     }
 }

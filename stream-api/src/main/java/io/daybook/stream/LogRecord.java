@@ -8,14 +8,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an application appends: a value, and optionally a key, headers, and an ordering number of its own. Immutable.
+ * A record to append to a stream. It has a value, and optionally a key, headers and a transaction id (txid). A record
+ * whose value is null is a <em>tombstone</em>, which differs from a record with an empty value.
  *
- * <p><b>Buffers.</b> Arrays are taken over, not copied: leave them alone once they are handed in. A value of null is a <em>tombstone</em>,
- * which is not the same as a value of no bytes.
+ * <p>Instances are immutable, but byte arrays are not copied. Do not modify an array after passing it to this class, or
+ * one that this class returns.
  */
 public final class LogRecord {
 
-    /** The ordering number of a record that leaves it to the stream. */
+    /** The {@link #txid} of a record for which the application has set none. */
     public static final long NO_TXID = -1;
 
     private final byte @Nullable [] key;
@@ -30,66 +31,107 @@ public final class LogRecord {
         this.txid = txid;
     }
 
-    /** A record of {@code value} alone. */
+    /**
+     * Creates a record without a key or headers.
+     *
+     * @param value the value, which is not copied
+     * @return the record
+     */
     public static LogRecord of(byte[] value) {
         return new LogRecord(null, List.of(), value, NO_TXID);
     }
 
-    /** A record of {@code text} as UTF-8. */
+    /**
+     * Creates a record without a key or headers, whose value is text.
+     *
+     * @param text the value, which is encoded as UTF-8
+     * @return the record
+     */
     public static LogRecord of(String text) {
         return of(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A record without a value: says that {@code key} is gone. */
+    /**
+     * Creates a tombstone: a record without a value, which tells consumers that a key was deleted.
+     *
+     * @param key the key, which is not copied
+     * @return the record
+     */
     public static LogRecord tombstone(byte[] key) {
         return new LogRecord(key, List.of(), null, NO_TXID);
     }
 
-    /** A record from its parts, as a decoder finds them; the parts are taken over. */
+    /**
+     * Creates a record from all of its parts, as a decoder does.
+     *
+     * @param key the key, which is not copied, or null
+     * @param headers the headers
+     * @param value the value, which is not copied, or null for a tombstone
+     * @return the record
+     */
     public static LogRecord read(byte @Nullable [] key, List<RecordHeader> headers, byte @Nullable [] value) {
         return new LogRecord(key, headers.isEmpty() ? List.of() : List.copyOf(headers), value, NO_TXID);
     }
 
+    /**
+     * Sets the key. Daybook stores keys, but does not interpret them.
+     *
+     * @param next the key, which is not copied
+     * @return a copy of this record with that key
+     */
     public LogRecord withKey(byte[] next) {
         return new LogRecord(next, headers, value, txid);
     }
 
-    /** One more header, behind those that are there. */
+    /**
+     * Adds a header after the existing ones.
+     *
+     * @param header the header to add
+     * @return a copy of this record with that header
+     */
     public LogRecord withHeader(RecordHeader header) {
-        Objects.requireNonNull(header, "the header to add is null");
+        Objects.requireNonNull(header, "the header must not be null");
         List<RecordHeader> next = new ArrayList<>(headers);
         next.add(header);
         return new LogRecord(key, List.copyOf(next), value, txid);
     }
 
-    /** The caller's ordering number, 0 or more; only for streams whose {@link TxidMode} is APPLICATION. */
+    /**
+     * Sets the transaction id. Streams with {@link TxidMode#APPLICATION} require one on every record, and other streams
+     * reject it.
+     *
+     * @param next the transaction id
+     * @return a copy of this record with that transaction id
+     * @throws IllegalArgumentException if {@code next} is negative
+     */
     public LogRecord withTxid(long next) {
         if (next < 0) {
-            throw new IllegalArgumentException("a txid is 0 or more, not " + next);
+            throw new IllegalArgumentException("a txid must not be negative, but is " + next);
         }
         return new LogRecord(key, headers, value, next);
     }
 
-    /** The key, or null; not to be changed. */
+    /** Returns the key, or null if the record has none. Do not modify the array. */
     public byte @Nullable [] key() {
         return key;
     }
 
+    /** Returns the headers, in the order in which they were added. */
     public List<RecordHeader> headers() {
         return headers;
     }
 
-    /** The value, or null for a tombstone; not to be changed. */
+    /** Returns the value, or null for a tombstone. Do not modify the array. */
     public byte @Nullable [] value() {
         return value;
     }
 
-    /** The caller's ordering number, or {@link #NO_TXID}. */
+    /** Returns the transaction id that the application has set, or {@link #NO_TXID}. */
     public long txid() {
         return txid;
     }
 
-    /** Bytes of key, headers and value. */
+    /** Returns the total size in bytes of the key, the headers and the value. */
     public long contentBytes() {
         long bytes = (key == null ? 0 : key.length) + (value == null ? 0 : (long) value.length);
         for (int i = 0; i < headers.size(); i++) {

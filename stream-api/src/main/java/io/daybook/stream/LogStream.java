@@ -7,48 +7,85 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * One stream, found by name once and known by its id from then on. Safe from any thread; futures fail with
- * {@link StreamException}.
+ * An asynchronous handle for one stream. The handle refers to the stream by its id, so it never operates on another
+ * stream that later gets the same name. It holds no resources and need not be closed.
+ *
+ * <p><b>Threads.</b> All methods are thread-safe. Futures complete on an I/O thread, so their callbacks must not block.
+ *
+ * <p><b>Failures.</b> Futures fail with a {@link StreamException}. In addition to the failures that a method lists, it
+ * can fail with {@code Deleted} if the stream was deleted, and with {@code Unavailable} during an outage.
  *
  * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
  * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface LogStream {
 
+    /** Returns the id of the stream, which never changes. */
     StreamId id();
 
-    /** The name it was found by. */
+    /** Returns the name that the stream had when this handle was opened. */
     String name();
 
-    /** The stream's record, and its committed tail. */
+    /**
+     * Reads the configuration, owner, head, tail and segments of the stream.
+     *
+     * @return a future with the description
+     */
     CompletableFuture<StreamInfo> describe();
 
-    /** The offset the next committed record will get: a lower bound that needs no owner. */
+    /**
+     * Finds the tail of the stream, which is the offset after the last committed record. The stream needs no owner for
+     * this. The result is a lower bound; {@link StreamWriter#barrier} returns the exact tail.
+     *
+     * @return a future with the tail
+     */
     CompletableFuture<Long> tail();
 
     /**
-     * Becomes the owner. Recovers what the owner before left unfinished. Fails with Owned, Deleted, SealedStream, Unavailable, Corrupt.
+     * Acquires ownership of the stream and opens a writer. If the previous owner did not close its segment, that
+     * segment is recovered first.
+     *
+     * @param options what to do if the stream has another owner, and whether the writer is ordered
+     * @return a future with the writer. It fails with {@code Owned} if another process keeps the stream, with
+     *     {@code SealedStream} if the stream is sealed, and with {@code Corrupt} if the last segment is damaged.
      */
     CompletableFuture<StreamWriter> openWriter(WriterOptions options);
 
-    /** Starts to read. Fails with OffsetTruncated, OffsetBeyondTail, Deleted, Unavailable. */
+    /**
+     * Opens a reader that fails if it reaches missing records.
+     *
+     * @param start the position of the first record to read
+     * @return a future with the reader. It fails with {@code OffsetTruncated} if the position is before the head, and
+     *     with {@code OffsetBeyondTail} if it is after the tail.
+     */
     CompletableFuture<StreamReader> openReader(StartPosition start);
 
-    /** As the other, with a choice of what to do about records that are gone. */
+    /**
+     * Opens a reader with options.
+     *
+     * @param start the position of the first record to read
+     * @param options which missing records the reader skips
+     * @return a future with the reader. It fails with {@code OffsetTruncated} if the position is before the head and
+     *     the options do not skip truncated records, and with {@code OffsetBeyondTail} if it is after the tail.
+     */
     default CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
         return options.equals(ReaderOptions.DEFAULT)
                 ? openReader(start)
                 : CompletableFuture.failedFuture(
-                        new StreamException.Unsupported("this kind of stream cannot skip what is gone", null));
+                        new StreamException.Unsupported("this LogStream implementation cannot skip missing records", null));
     }
 
     /**
      * Acquires a cursor of this stream, and creates it at {@link CursorOptions#start} if it does not exist. Waits while
-     * another consumer holds the cursor; cancel the future to stop waiting.
+     * another consumer holds the cursor.
+     *
+     * @param cursor the name of the cursor
+     * @param options the lease, and whether to take the cursor from a live holder
+     * @return a future with the cursor; cancel it to stop waiting
      */
     default CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
         return CompletableFuture.failedFuture(
-                new StreamException.Unsupported("this kind of stream cannot keep cursors", null));
+                new StreamException.Unsupported("this LogStream implementation cannot open cursors", null));
     }
 
     /**
@@ -63,40 +100,65 @@ public interface LogStream {
         return unsupported("serve a proxy");
     }
 
-    /** Lists the cursors of this stream, sorted by name. */
+    /**
+     * Lists the cursors of this stream.
+     *
+     * @return a future with the cursors, sorted by name
+     */
     default CompletableFuture<List<CursorInfo>> cursors() {
         return unsupported("list cursors");
     }
 
-    /** Deletes a cursor of this stream, and completes with whether it existed. */
+    /**
+     * Deletes a cursor of this stream.
+     *
+     * @param cursor the name of the cursor
+     * @return a future with true if the cursor existed
+     */
     default CompletableFuture<Boolean> deleteCursor(String cursor) {
         return unsupported("delete cursors");
     }
 
     /**
-     * Deletes this stream and fences its writer, and completes with the stream as it was. Never deletes another stream
-     * that has taken the name. Fails with NotFound or Deleted if this stream is no longer called {@link #name}.
+     * Deletes this stream and fences its writer. Never deletes another stream that has taken the name.
+     *
+     * @return a future with the last description of the stream. It fails with {@code NotFound} or {@code Deleted} if
+     *     this stream is no longer called {@link #name}.
      */
     default CompletableFuture<StreamInfo> delete() {
         return unsupported("be deleted");
     }
 
     /**
-     * Renames this stream from {@link #name} to {@code next}. Fails with AlreadyExists if {@code next} is taken, and
-     * with NotFound or Deleted if this stream has neither name.
+     * Renames this stream. Open writers, readers and cursors are not affected.
+     *
+     * @param next the new name
+     * @return a future that fails with {@code AlreadyExists} if the new name is taken, and with {@code NotFound} or
+     *     {@code Deleted} if this stream is called neither {@link #name} nor {@code next}
      */
     default CompletableFuture<Void> rename(String next) {
         return unsupported("be renamed");
     }
 
-    /** Changes the configuration of this stream. Retention and segment limits also apply to an open writer; other settings apply to writers that are opened later. */
+    /**
+     * Changes the configuration of this stream. Retention and segment limits also apply to an open writer; other
+     * settings apply to writers that are opened later.
+     *
+     * @param change computes the new configuration from the current one; it runs on an I/O thread, possibly more than
+     *     once
+     * @return a future with the description after the change
+     */
     default CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
         return unsupported("be configured");
     }
 
     /**
-     * Deletes the records before a position. Fails with OffsetBeyondTail if the position is after the tail, and with
-     * Invalid if it is a time and the local clock is ahead of the cluster's.
+     * Deletes the records before a position.
+     *
+     * @param before the position of the first record to keep
+     * @return a future with the description after the truncation. It fails with {@code OffsetBeyondTail} if the
+     *     position is after the tail, and with {@code Invalid} if it is a time and the local clock is ahead of the
+     *     cluster's.
      */
     default CompletableFuture<StreamInfo> truncate(StartPosition before) {
         return unsupported("be truncated");
@@ -113,18 +175,29 @@ public interface LogStream {
         return unsupported("serve a proxy");
     }
 
-    /** Takes ownership of this stream and seals it permanently. Fails as {@link #openWriter} does. */
+    /**
+     * Acquires ownership of this stream and seals it, so that no record can ever be appended again.
+     *
+     * @param options what to do if the stream has another owner
+     * @return a future with the description of the sealed stream. It fails as {@link #openWriter} does.
+     */
     default CompletableFuture<StreamInfo> seal(WriterOptions options) {
         return openWriter(options).thenCompose(StreamWriter::seal).thenCompose(done -> describe());
     }
 
-    /** Marks a segment whose bookies are permanently gone as lost, so that this stream can be written again. */
+    /**
+     * Marks a segment whose bookies are permanently gone as lost, so that this stream can be written again. The records
+     * of that segment are lost.
+     *
+     * @param sequence the {@linkplain StreamInfo.Segment#sequence sequence number} of the segment
+     * @return a future with the description after the change
+     */
     default CompletableFuture<StreamInfo> forceClose(long sequence) {
         return unsupported("force-close segments");
     }
 
     private static <T> CompletableFuture<T> unsupported(String what) {
         return CompletableFuture.failedFuture(
-                new StreamException.Unsupported("this kind of stream cannot " + what, null));
+                new StreamException.Unsupported("this LogStream implementation cannot " + what, null));
     }
 }

@@ -6,26 +6,35 @@ import java.util.Base64;
 import java.util.Objects;
 
 /**
- * A reader's position as an opaque word: the offset of the next record, with a hint where its bytes lie. Hints may be wrong and are then
- * ignored; positions compare by offset only.
+ * The position of a reader, in a form that an application can store with {@link #toString} and restore with
+ * {@link #parse}. To resume reading there, pass it to {@link StartPosition#token}.
  *
- * @param stream stream it belongs to
- * @param offset next record to read
- * @param segment hint: sequence number of the segment
- * @param entry hint: entry of that segment's ledger
+ * <p>Besides the offset, a token has hints that say where the record is stored. A wrong hint is ignored, and
+ * {@link #compareTo} compares only offsets.
+ *
+ * @param stream the id of the stream
+ * @param offset the offset of the next record to read
+ * @param segment a hint: the sequence number of the segment that contains the record
+ * @param entry a hint: the entry id in the ledger of that segment
  */
 public record PositionToken(StreamId stream, long offset, long segment, long entry)
         implements Comparable<PositionToken> {
     private static final byte VERSION = 1;
 
     public PositionToken {
-        Objects.requireNonNull(stream, "a position is one of a stream, whose id is null");
+        Objects.requireNonNull(stream, "the stream id must not be null");
         if (offset < 0 || segment < 0 || entry < 0) {
-            throw new IllegalArgumentException("a position has no negative numbers");
+            throw new IllegalArgumentException("the offset, segment and entry of a position must not be negative");
         }
     }
 
-    /** Reads what {@link #toString} wrote. */
+    /**
+     * Parses a token.
+     *
+     * @param text the result of {@link #toString}
+     * @return the token
+     * @throws IllegalArgumentException if {@code text} is not a token
+     */
     public static PositionToken parse(String text) {
         try {
             ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
@@ -47,6 +56,7 @@ public record PositionToken(StreamId stream, long offset, long segment, long ent
         return Long.compare(offset, other.offset);
     }
 
+    /** Returns this token as an opaque, URL-safe string. */
     @Override
     public String toString() {
         ByteBuffer bytes = ByteBuffer.allocate(17 + 20);
@@ -76,6 +86,6 @@ public record PositionToken(StreamId stream, long offset, long segment, long ent
                 return number;
             }
         }
-        throw new IllegalArgumentException("a number of more than ten bytes");
+        throw new IllegalArgumentException("a varint is longer than ten bytes");
     }
 }

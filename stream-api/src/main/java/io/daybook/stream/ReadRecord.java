@@ -3,22 +3,23 @@ package io.daybook.stream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A record as a reader gets it, with the place and time the stream gave it.
+ * A record that was read from a stream, with the offset and timestamp that the stream assigned to it.
  *
- * @param offset position in the stream; the next record has the next number
- * @param timestamp when it was appended, ms since the epoch by its owner's clock; never decreases along offsets
- * @param txid ordering number; never decreases along offsets
- * @param content what was appended
+ * @param offset the position of the record in the stream; consecutive records have consecutive offsets
+ * @param timestamp the time of the append on the writer's clock, in milliseconds since the epoch. It is never less than
+ *     that of the previous record.
+ * @param txid the transaction id (see {@link TxidMode}). It is never less than that of the previous record.
+ * @param content the key, headers and value that were appended
  */
 public record ReadRecord(long offset, long timestamp, long txid, LogRecord content) {
 
-    /** The value; a tombstone has none of them and gives no bytes. */
+    /** Returns the value, or an empty array for a tombstone. */
     public byte[] value() {
         byte[] value = content.value();
         return value == null ? new byte[0] : value;
     }
 
-    /** The value as UTF-8 text. */
+    /** Returns the value decoded as UTF-8, or the empty string for a tombstone. */
     public String text() {
         return new String(value(), StandardCharsets.UTF_8);
     }

@@ -3,15 +3,16 @@ package io.daybook.stream;
 import java.util.Set;
 
 /**
- * What a reader does about records that are gone.
+ * The options of a reader. Start from {@link #DEFAULT} or {@link #skipping}.
  *
- * @param skipped reasons for which it goes on with the next record there is, and tells with {@link Records#gaps}; for others it fails with OffsetTruncated, DataLost or
- *     Corrupt, and stays where it is
- * @param stored whether it gives {@link Records#batches}, whole and not decoded, for somebody who hands them on; bounds in records mean nothing then
+ * @param skipped the kinds of missing records that the reader skips and reports in {@link Records#gaps}. At other
+ *     missing records it fails with {@code OffsetTruncated}, {@code DataLost} or {@code Corrupt}, and keeps its
+ *     position.
+ * @param stored see {@link #withStored}
  */
 public record ReaderOptions(Set<Gap.Reason> skipped, boolean stored) {
 
-    /** Fails at every gap. */
+    /** Options for a reader that decodes records and skips none. */
     public static final ReaderOptions DEFAULT = new ReaderOptions(Set.of(), false);
 
     public ReaderOptions {
@@ -21,6 +22,7 @@ public record ReaderOptions(Set<Gap.Reason> skipped, boolean stored) {
     /**
      * Creates options for a reader that decodes records.
      *
+     * @param skipped the kinds of missing records that the reader skips
      * @deprecated use {@link #skipping} or {@link #withSkipped}
      */
     @Deprecated
@@ -28,16 +30,34 @@ public record ReaderOptions(Set<Gap.Reason> skipped, boolean stored) {
         this(skipped, false);
     }
 
-    /** Returns these options with other reasons for which missing records are skipped. */
+    /**
+     * Sets the kinds of missing records that the reader skips.
+     *
+     * @param next the reasons for which records are skipped
+     * @return a copy of these options with that value
+     */
     public ReaderOptions withSkipped(Set<Gap.Reason> next) {
         return new ReaderOptions(next, stored);
     }
 
+    /**
+     * Sets whether the reader returns whole, undecoded {@linkplain Records#batches batches} instead of records. This is
+     * for programs that only forward records. A read's limit on the number of records does not apply to batches.
+     *
+     * @param next true for batches
+     * @return a copy of these options with that value
+     */
     public ReaderOptions withStored(boolean next) {
         return new ReaderOptions(skipped, next);
     }
 
-    /** Goes on without records that are gone for one of these reasons. */
+    /**
+     * Creates options for a reader that skips missing records.
+     *
+     * @param reasons the reasons for which records are skipped
+     * @return the options
+     * @throws IllegalArgumentException if a reason is given twice
+     */
     public static ReaderOptions skipping(Gap.Reason... reasons) {
         return DEFAULT.withSkipped(Set.of(reasons));
     }

@@ -5,19 +5,26 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * A name and a value that travel beside a record's value. Names may repeat.
+ * A header of a record: a name and a value, both arbitrary bytes. A record may have several headers with the same name.
+ * The arrays are not copied, and must not be modified.
  *
- * @param name any bytes; not to be changed
- * @param value any bytes; not to be changed
+ * @param name the name, which may be empty
+ * @param value the value, which may be empty
  */
 public record RecordHeader(byte[] name, byte[] value) {
 
     public RecordHeader {
-        Objects.requireNonNull(name, "a header needs a name, if one of no bytes");
-        Objects.requireNonNull(value, "a header needs a value, if one of no bytes");
+        Objects.requireNonNull(name, "the name of a header must not be null");
+        Objects.requireNonNull(value, "the value of a header must not be null");
     }
 
-    /** A header whose name and value are text, kept as UTF-8. */
+    /**
+     * Creates a header from text.
+     *
+     * @param name the name, which is encoded as UTF-8
+     * @param value the value, which is encoded as UTF-8
+     * @return the header
+     */
     public static RecordHeader of(String name, String value) {
         return new RecordHeader(name.getBytes(StandardCharsets.UTF_8), value.getBytes(StandardCharsets.UTF_8));
     }

@@ -4,17 +4,19 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * What one {@link StreamReader#next} delivered: consecutive records, possibly none.
+ * The result of one call of {@link StreamReader#next}: zero or more consecutive records.
  *
- * @param records in offset order
- * @param endOfStream true when the stream is sealed and nothing will follow these records
- * @param gaps what is missing before the first of them, which {@link ReaderOptions} allow; there may be gaps and no records
- * @param batches the records as they are stored, instead of {@code records}, if {@link ReaderOptions#stored} asks for that; those before the reader's place in the first of them count as delivered
+ * @param records the records, in offset order
+ * @param endOfStream true if the stream is sealed and has no further records
+ * @param gaps the ranges that the reader skipped before the first record, as its {@link ReaderOptions} allow. A result
+ *     can have gaps and no records.
+ * @param batches with {@link ReaderOptions#stored}, the undecoded batches, which replace {@code records}. The first
+ *     batch may begin before the reader's position; ignore the records before that position.
  */
 public record Records(List<ReadRecord> records, boolean endOfStream, List<Gap> gaps, List<StoredBatch> batches)
         implements Iterable<ReadRecord> {
 
-    /** Nothing yet. */
+    /** The result of a read that timed out before a record arrived. */
     public static final Records NONE = new Records(List.of(), false);
 
     public Records {
@@ -23,24 +25,43 @@ public record Records(List<ReadRecord> records, boolean endOfStream, List<Gap> g
         batches = List.copyOf(batches);
     }
 
+    /**
+     * Creates a result without undecoded batches.
+     *
+     * @param records the records, in offset order
+     * @param endOfStream true if the stream is sealed and has no further records
+     * @param gaps the ranges that were skipped before the first record
+     */
     public Records(List<ReadRecord> records, boolean endOfStream, List<Gap> gaps) {
         this(records, endOfStream, gaps, List.of());
     }
 
+    /**
+     * Creates a result without gaps or undecoded batches.
+     *
+     * @param records the records, in offset order
+     * @param endOfStream true if the stream is sealed and has no further records
+     */
     public Records(List<ReadRecord> records, boolean endOfStream) {
         this(records, endOfStream, List.of());
     }
 
+    /** Returns whether this result has neither records nor batches. */
     public boolean isEmpty() {
         return records.isEmpty() && batches.isEmpty();
     }
 
-    /** Records, without those that are only in batches. */
+    /** Returns the number of decoded records. Records in {@link #batches} are not counted. */
     public int size() {
         return records.size();
     }
 
-    /** The offset behind these, of which the first was due at {@code offset}. */
+    /**
+     * Returns the offset after the last record of this result.
+     *
+     * @param offset the offset of the first record of this result
+     * @return the offset at which the next read continues
+     */
     public long endOffset(long offset) {
         return batches.isEmpty()
                 ? offset + records.size()

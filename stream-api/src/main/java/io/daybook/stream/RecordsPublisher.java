@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes what a {@link StreamReader} reads. Each element is the result of one {@code next}, and nothing is read
- * without demand. Only one subscriber is accepted. Cancelling the subscription closes the reader.
+ * Adapts a {@link StreamReader} to {@link Flow.Publisher}. Each element is the result of one call of {@code next}, and
+ * the reader is called only while there is demand. Only one subscriber is accepted. Cancelling the subscription closes
+ * the reader.
  *
  * <p>A subscriber is never signalled on an I/O thread, so it may block without delaying other streams.
  */
@@ -52,13 +53,17 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
         }
     }
 
-    /** Signals are serialized: the thread that sets {@code working} handles all pending work. */
+    /**
+     * The subscription of the one subscriber. Signals are serialized: the thread that sets {@code draining} delivers
+     * everything that is pending.
+     */
     private final class Reading implements Flow.Subscription {
         private final Flow.Subscriber<? super Records> subscriber;
 
-        // guarded by this
+        // The mutable fields are guarded by this.
         private long wanted;
-        private boolean working = true; // until onSubscribe has returned
+        // Starts as true, so that no signal is delivered before onSubscribe has returned.
+        private boolean working = true;
         private boolean over;
         private @Nullable CompletableFuture<Records> next;
         private @Nullable Throwable refused;
@@ -78,12 +83,13 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
         public void request(long n) {
             synchronized (this) {
                 if (n <= 0) {
-                    refused = new IllegalArgumentException("a subscriber requests 1 or more, not " + n);
+                    refused = new IllegalArgumentException("a subscriber must request at least 1 element, not " + n);
                 } else {
                     wanted = wanted + n < 0 ? Long.MAX_VALUE : wanted + n;
                 }
                 if (working || next != null && refused == null) {
-                    return; // the running or the next delivery sees the demand
+                    // The delivery in progress, or the one after the pending read, will see the new demand.
+                    return;
                 }
             }
             Threads.runBlocking(this::work);

@@ -18,38 +18,67 @@ public record Retention(Duration ageMax, DataSize sizeMax, boolean unread, DataS
 
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
-    /** Everything stays until it is truncated. */
+    /** No limits: records are kept until the stream is truncated. */
     public static final Retention FOREVER = new Retention(Duration.ZERO, DataSize.bytes(0), false, DataSize.bytes(0));
 
     public Retention {
-        Objects.requireNonNull(ageMax, "a retention needs an age, if Duration.ZERO for no limit");
-        Objects.requireNonNull(sizeMax, "a retention needs a size, if 0 bytes for no limit");
-        Objects.requireNonNull(unreadSizeMax, "a retention needs a size for unread records, if 0 bytes for no limit");
+        Objects.requireNonNull(ageMax, "the age limit must not be null; use Duration.ZERO for no limit");
+        Objects.requireNonNull(sizeMax, "the size limit must not be null; use 0 bytes for no limit");
+        Objects.requireNonNull(unreadSizeMax, "the size limit for unread records must not be null; use 0 bytes for no limit");
         Check.argument(
                 !ageMax.isNegative() && ageMax.compareTo(LONGEST) <= 0,
                 "records cannot be kept for %s: give 0 (no limit) to 100 years",
                 ageMax);
     }
 
-    /** Keeps records for {@code age}. */
+    /**
+     * Creates a retention with only an age limit.
+     *
+     * @param age how long records are kept, up to 100 years
+     * @return the retention
+     * @throws IllegalArgumentException if {@code age} is out of range
+     */
     public static Retention of(Duration age) {
         return FOREVER.withAgeMax(age);
     }
 
-    /** Keeps the newest records, at least {@code size} of them as stored. */
+    /**
+     * Creates a retention with only a size limit.
+     *
+     * @param size how much of the newest records is kept, as stored after compression
+     * @return the retention
+     */
     public static Retention of(DataSize size) {
         return FOREVER.withSizeMax(size);
     }
 
+    /**
+     * Sets the age limit.
+     *
+     * @param next how long records are kept, up to 100 years; zero for no limit
+     * @return a copy of this retention with that value
+     * @throws IllegalArgumentException if {@code next} is out of range
+     */
     public Retention withAgeMax(Duration next) {
         return new Retention(next, sizeMax, unread, unreadSizeMax);
     }
 
+    /**
+     * Sets the size limit.
+     *
+     * @param next how much of the newest records is kept; zero for no limit
+     * @return a copy of this retention with that value
+     */
     public Retention withSizeMax(DataSize next) {
         return new Retention(ageMax, next, unread, unreadSizeMax);
     }
 
-    /** Also keeps records that a cursor has not read, up to a total size of {@code next}; zero for no limit. */
+    /**
+     * Exempts records that a cursor has not read from the age and size limits.
+     *
+     * @param next the size limit that applies instead; zero for no limit
+     * @return a copy of this retention that keeps unread records
+     */
     public Retention withUnread(DataSize next) {
         return new Retention(ageMax, sizeMax, true, next);
     }

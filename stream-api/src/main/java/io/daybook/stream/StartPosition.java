@@ -5,12 +5,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a reader starts.
+ * A position in a stream, at which a reader or cursor starts or before which a stream is truncated. Create one with the
+ * static methods.
  *
- * @param kind how {@code value} is meant
- * @param value an offset for OFFSET, a number of records for LAST, ms since the epoch for TIME, a txid for TXID, else 0
- * @param token only for TOKEN
- * @param cursor name of a cursor, only for CURSOR
+ * @param kind how the position is specified
+ * @param value an offset for {@code OFFSET} and {@code TOKEN}, a number of records for {@code LAST}, milliseconds since
+ *     the epoch for {@code TIME}, a transaction id for {@code TXID}, and otherwise 0
+ * @param token the token for {@code TOKEN}, and otherwise null
+ * @param cursor the name of the cursor for {@code CURSOR}, and otherwise null
  */
 public record StartPosition(
         Kind kind,
@@ -19,57 +21,99 @@ public record StartPosition(
         @Nullable String cursor) {
 
     public StartPosition {
-        Objects.requireNonNull(kind, "how is the position given? Its kind is null");
+        Objects.requireNonNull(kind, "the kind of a position must not be null");
         if (value < 0) {
-            throw new IllegalArgumentException("a position counts from 0, not " + value);
+            throw new IllegalArgumentException("a position must not be negative, but is " + value);
         }
     }
 
+    /**
+     * Creates a position that does not refer to a cursor.
+     *
+     * @param kind how the position is specified
+     * @param value the offset, count, time or transaction id, depending on {@code kind}
+     * @param token the token for {@code TOKEN}, and otherwise null
+     * @throws IllegalArgumentException if {@code value} is negative
+     */
     public StartPosition(Kind kind, long value, @Nullable PositionToken token) {
         this(kind, value, token, null);
     }
 
-    /** The oldest record that can be read. */
+    /** Returns the position of the oldest record that has not been truncated. */
     public static StartPosition head() {
         return new StartPosition(Kind.HEAD, 0, null);
     }
 
-    /** What will be committed next. */
+    /** Returns the position after the last committed record. A reader that starts there receives only new records. */
     public static StartPosition tail() {
         return new StartPosition(Kind.TAIL, 0, null);
     }
 
-    /** The record with this offset. */
+    /**
+     * Returns the position of the record with the given offset.
+     *
+     * @param offset the offset
+     * @return the position
+     * @throws IllegalArgumentException if {@code offset} is negative
+     */
     public static StartPosition offset(long offset) {
         return new StartPosition(Kind.OFFSET, offset, null);
     }
 
-    /** So many records before the tail, or the head if there are fewer. */
+    /**
+     * Returns the position that is a number of records before the tail, or the head if the stream has fewer records.
+     *
+     * @param count the number of records
+     * @return the position
+     * @throws IllegalArgumentException if {@code count} is negative
+     */
     public static StartPosition last(long count) {
         return new StartPosition(Kind.LAST, count, null);
     }
 
-    /** Where another reader was. */
+    /**
+     * Returns the position that an earlier reader had reached.
+     *
+     * @param token the result of {@link StreamReader#position}
+     * @return the position
+     */
     public static StartPosition token(PositionToken token) {
         return new StartPosition(Kind.TOKEN, token.offset(), token);
     }
 
-    /** The first record that was appended at {@code time} or later; the tail if there is none. */
+    /**
+     * Returns the position of the first record that was appended at or after a time, or the tail if there is none.
+     *
+     * @param time the earliest timestamp
+     * @return the position
+     */
     public static StartPosition time(Instant time) {
         return new StartPosition(Kind.TIME, Math.max(0, time.toEpochMilli()), null);
     }
 
-    /** The first record with this txid or a larger one; the tail if there is none. */
+    /**
+     * Returns the position of the first record with at least the given transaction id, or the tail if there is none.
+     *
+     * @param txid the smallest transaction id
+     * @return the position
+     * @throws IllegalArgumentException if {@code txid} is negative
+     */
     public static StartPosition txid(long txid) {
         return new StartPosition(Kind.TXID, txid, null);
     }
 
-    /** Where the cursor of this name stands. */
+    /**
+     * Returns the position of a cursor's committed offset. A reader that starts there neither holds nor moves the
+     * cursor.
+     *
+     * @param name the name of the cursor
+     * @return the position
+     */
     public static StartPosition cursor(String name) {
-        return new StartPosition(Kind.CURSOR, 0, null, Objects.requireNonNull(name, "which cursor? Its name is null"));
+        return new StartPosition(Kind.CURSOR, 0, null, Objects.requireNonNull(name, "the cursor name must not be null"));
     }
 
-    /** How a position is given. */
+    /** The ways to specify a position. Each corresponds to the factory method with the same name. */
     public enum Kind {
         HEAD,
         TAIL,

@@ -1,15 +1,16 @@
 package io.daybook.stream;
 
 /**
- * Records that follow each other, as the stream's ledgers have them.
+ * A batch of consecutive records in the encoded form in which a ledger stores it.
  *
- * @param firstOffset offset of the first record
- * @param count how many there are
- * @param bytes the batch: see docs/formats/batch.md; not to be changed
+ * @param firstOffset the offset of the first record
+ * @param count the number of records
+ * @param bytes the batch, in the format of docs/formats/batch.md; must not be modified
+ * @see ReaderOptions#withStored
  */
 public record StoredBatch(long firstOffset, int count, byte[] bytes) {
 
-    /** Offset behind the last record. */
+    /** Returns the offset after the last record. */
     public long endOffset() {
         return firstOffset + count;
     }

@@ -8,19 +8,21 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How a stream is kept; stored in its record, so that every process agrees.
+ * The configuration of a stream. It is stored in the stream's metadata, so all writers use the same values. Start from
+ * {@link #DEFAULT} or {@link #builder}.
  *
- * @param replication of its ledgers
- * @param digestType how entries of its ledgers are protected
- * @param codec how bodies are compressed, where that saves a tenth or more
- * @param txidMode who gives ordering numbers; fixed at creation
- * @param initialOffset offset of the first record; fixed at creation
- * @param segmentSizeMax a segment that has grown so large is followed by a new one; 64 KiB to 1 TiB
- * @param segmentAgeMax a segment that has data and is so old is followed by a new one; 1 s to 10 years
- * @param recordSizeMax largest content of one record; 1 B to 4 MiB
- * @param batchSizeMax largest batch, hence largest append request; at least 64 KiB over {@code recordSizeMax}, at most 4 MiB + 64 KiB
- * @param retention how long records are kept
- * @param fenceRequired whether every append must name a fence; see {@link StreamWriter#fence}
+ * @param replication the ensemble size and quorums of the stream's ledgers
+ * @param digestType the checksum of ledger entries
+ * @param codec the compression of batches; a batch is stored compressed only if that saves at least 10%
+ * @param txidMode who assigns transaction ids; cannot be changed after creation
+ * @param initialOffset the offset of the first record; cannot be changed after creation
+ * @param segmentSizeMax the size at which the writer starts a new segment; 64 KiB to 1 TiB
+ * @param segmentAgeMax the age at which the writer replaces a segment that has records; 1 s to 10 years
+ * @param recordSizeMax the maximum size of a record's key, headers and value together; 1 B to 4 MiB
+ * @param batchSizeMax the maximum size of a batch, and therefore of one append; at least 64 KiB more than
+ *     {@code recordSizeMax}, and at most 4 MiB + 64 KiB
+ * @param retention when old records are deleted
+ * @param fenceRequired whether every append must have a {@linkplain StreamWriter#fence fencing token}
  */
 public record StreamConfig(
         Replication replication,
@@ -35,7 +37,10 @@ public record StreamConfig(
         Retention retention,
         boolean fenceRequired) {
 
-    /** 3/3/2, CRC32C, lz4, segments of 1 GiB or 4 h, records up to 1 MiB. */
+    /**
+     * The default configuration: three copies of which two must acknowledge, CRC32C, LZ4, segments of 1 GiB or 4 hours,
+     * records of up to 1 MiB, batches of up to 4 MiB, and no retention limit.
+     */
     public static final StreamConfig DEFAULT = new StreamConfig(
             Replication.DEFAULT,
             DigestType.CRC32C,
@@ -49,15 +54,17 @@ public record StreamConfig(
             Retention.FOREVER,
             false);
 
-    private static final int ENSEMBLE_MAX = 64; // as for ledgers
-    private static final long INITIAL_OFFSET_MAX = 1L << 62; // room for as many records again
+    // The same limit as for ledgers.
+    private static final int ENSEMBLE_MAX = 64;
+    // Leaves 2^62 offsets for records.
+    private static final long INITIAL_OFFSET_MAX = 1L << 62;
 
     public StreamConfig {
-        Objects.requireNonNull(replication, "a stream needs a replication, such as Replication.DEFAULT");
-        Objects.requireNonNull(digestType, "a stream needs a digest type, such as DigestType.CRC32C");
-        Objects.requireNonNull(codec, "a stream needs a codec, if Codec.NONE");
-        Objects.requireNonNull(retention, "a stream needs a retention, such as Retention.FOREVER");
-        Objects.requireNonNull(txidMode, "a stream needs a txid mode, such as TxidMode.TIMESTAMP");
+        Objects.requireNonNull(replication, "the replication must not be null");
+        Objects.requireNonNull(digestType, "the digest type must not be null");
+        Objects.requireNonNull(codec, "the codec must not be null; use Codec.NONE for no compression");
+        Objects.requireNonNull(retention, "the retention must not be null; use Retention.FOREVER for no limit");
+        Objects.requireNonNull(txidMode, "the txid mode must not be null");
         Check.argument(
                 replication.ensemble() <= ENSEMBLE_MAX,
                 "an ensemble of %s is too large: at most %s bookies",
@@ -95,7 +102,8 @@ public record StreamConfig(
     }
 
     /**
-     * Creates a configuration that keeps all records and accepts appends without a fence.
+     * Creates a configuration that keeps all records and accepts appends without a fencing token. The parameters are
+     * the components of this record.
      *
      * @deprecated use {@link #builder}
      */
@@ -124,38 +132,96 @@ public record StreamConfig(
                 false);
     }
 
+    /**
+     * Sets the ensemble size and quorums of the stream's ledgers.
+     *
+     * @param next the replication
+     * @return a copy of this configuration with that value
+     * @throws IllegalArgumentException if the ensemble has more than 64 bookies
+     */
     public StreamConfig withReplication(Replication next) {
         return toBuilder().replication(next).build();
     }
 
+    /**
+     * Sets the checksum of ledger entries.
+     *
+     * @param next the digest type
+     * @return a copy of this configuration with that value
+     */
     public StreamConfig withDigestType(DigestType next) {
         return toBuilder().digestType(next).build();
     }
 
+    /**
+     * Sets the compression of batches.
+     *
+     * @param next the codec
+     * @return a copy of this configuration with that value
+     */
     public StreamConfig withCodec(Codec next) {
         return toBuilder().codec(next).build();
     }
 
+    /**
+     * Sets who assigns transaction ids. This cannot be changed after the stream is created.
+     *
+     * @param next the mode
+     * @return a copy of this configuration with that value
+     */
     public StreamConfig withTxidMode(TxidMode next) {
         return toBuilder().txidMode(next).build();
     }
 
+    /**
+     * Sets the offset of the first record. This cannot be changed after the stream is created.
+     *
+     * @param next the offset, from 0 to 2^62
+     * @return a copy of this configuration with that value
+     * @throws IllegalArgumentException if {@code next} is out of range
+     */
     public StreamConfig withInitialOffset(long next) {
         return toBuilder().initialOffset(next).build();
     }
 
+    /**
+     * Sets the size at which the writer starts a new segment.
+     *
+     * @param next the size, from 64 KiB to 1 TiB
+     * @return a copy of this configuration with that value
+     * @throws IllegalArgumentException if {@code next} is out of range
+     */
     public StreamConfig withSegmentSizeMax(DataSize next) {
         return toBuilder().segmentSizeMax(next).build();
     }
 
+    /**
+     * Sets the age at which the writer replaces a segment that has records.
+     *
+     * @param next the age, from 1 s to 10 years
+     * @return a copy of this configuration with that value
+     * @throws IllegalArgumentException if {@code next} is out of range
+     */
     public StreamConfig withSegmentAgeMax(Duration next) {
         return toBuilder().segmentAgeMax(next).build();
     }
 
+    /**
+     * Sets when old records are deleted.
+     *
+     * @param next the retention limits
+     * @return a copy of this configuration with that value
+     */
     public StreamConfig withRetention(Retention next) {
         return toBuilder().retention(next).build();
     }
 
+    /**
+     * Sets whether every append must have a {@linkplain AppendOptions#withFence fencing token}.
+     *
+     * @param next true to reject appends without a token
+     * @return a copy of this configuration with that value
+     */
     public StreamConfig withFenceRequired(boolean next) {
         return toBuilder().fenceRequired(next).build();
     }
@@ -198,67 +264,122 @@ public record StreamConfig(
             fenceRequired = from.fenceRequired;
         }
 
-        /** Sets the ensemble size and quorums of the stream's ledgers. */
+        /**
+         * Sets the replication of the stream's ledgers.
+         *
+         * @param replication the ensemble size, write quorum and ack quorum
+         * @return this builder
+         */
         public Builder replication(Replication replication) {
             this.replication = replication;
             return this;
         }
 
-        /** Sets the checksum of entries. */
+        /**
+         * Sets the checksum of ledger entries.
+         *
+         * @param digestType the digest type
+         * @return this builder
+         */
         public Builder digestType(DigestType digestType) {
             this.digestType = digestType;
             return this;
         }
 
-        /** Sets the compression of batches. */
+        /**
+         * Sets the compression of batches.
+         *
+         * @param codec the codec
+         * @return this builder
+         */
         public Builder codec(Codec codec) {
             this.codec = codec;
             return this;
         }
 
-        /** Sets who assigns transaction ids; fixed once the stream is created. */
+        /**
+         * Sets who assigns transaction ids. This cannot be changed after the stream is created.
+         *
+         * @param txidMode the mode
+         * @return this builder
+         */
         public Builder txidMode(TxidMode txidMode) {
             this.txidMode = txidMode;
             return this;
         }
 
-        /** Sets the offset of the first record; fixed once the stream is created. */
+        /**
+         * Sets the offset of the first record. This cannot be changed after the stream is created.
+         *
+         * @param initialOffset the offset, from 0 to 2^62
+         * @return this builder
+         */
         public Builder initialOffset(long initialOffset) {
             this.initialOffset = initialOffset;
             return this;
         }
 
-        /** Sets the size at which a segment rolls, 64 KiB to 1 TiB. */
+        /**
+         * Sets the size at which the writer starts a new segment.
+         *
+         * @param segmentSizeMax the size, from 64 KiB to 1 TiB
+         * @return this builder
+         */
         public Builder segmentSizeMax(DataSize segmentSizeMax) {
             this.segmentSizeMax = segmentSizeMax;
             return this;
         }
 
-        /** Sets the age at which a segment with data rolls, 1 s to 10 years. */
+        /**
+         * Sets the age at which the writer replaces a segment that has records.
+         *
+         * @param segmentAgeMax the age, from 1 s to 10 years
+         * @return this builder
+         */
         public Builder segmentAgeMax(Duration segmentAgeMax) {
             this.segmentAgeMax = segmentAgeMax;
             return this;
         }
 
-        /** Sets the maximum size of a record, 1 B to 4 MiB. */
+        /**
+         * Sets the maximum size of a record.
+         *
+         * @param recordSizeMax the size, from 1 B to 4 MiB
+         * @return this builder
+         */
         public Builder recordSizeMax(DataSize recordSizeMax) {
             this.recordSizeMax = recordSizeMax;
             return this;
         }
 
-        /** Sets the maximum size of a batch, from 64 KiB above the record size to 4 MiB + 64 KiB. */
+        /**
+         * Sets the maximum size of a batch, and therefore of one append.
+         *
+         * @param batchSizeMax the size, from 64 KiB more than the record size to 4 MiB + 64 KiB
+         * @return this builder
+         */
         public Builder batchSizeMax(DataSize batchSizeMax) {
             this.batchSizeMax = batchSizeMax;
             return this;
         }
 
-        /** Sets how long records are kept. */
+        /**
+         * Sets when old records are deleted.
+         *
+         * @param retention the retention limits
+         * @return this builder
+         */
         public Builder retention(Retention retention) {
             this.retention = retention;
             return this;
         }
 
-        /** Sets whether every append must name a fence. */
+        /**
+         * Sets whether every append must have a fencing token.
+         *
+         * @param fenceRequired true to reject appends without a token
+         * @return this builder
+         */
         public Builder fenceRequired(boolean fenceRequired) {
             this.fenceRequired = fenceRequired;
             return this;

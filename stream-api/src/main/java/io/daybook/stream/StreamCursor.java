@@ -9,7 +9,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>Committing an offset states that all records before it have been processed. A consumer that restarts resumes at
  * the last committed offset, so it receives the records that it processed after that commit again.
  *
- * <p><b>Threads.</b> Safe from any thread. Futures complete on an I/O thread and fail with {@link StreamException}.
+ * <p><b>Threads.</b> All methods are thread-safe. Futures complete on an I/O thread and fail with a
+ * {@link StreamException}.
  *
  * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
  * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
@@ -31,12 +32,20 @@ public interface StreamCursor extends AutoCloseable {
      */
     CompletableFuture<Void> commit(long offset);
 
-    /** Moves the cursor as {@link #commit} does, but also backwards. */
+    /**
+     * Moves the cursor to any offset, including one before the committed offset.
+     *
+     * @param offset the offset of the first record that the next consumer receives
+     * @return a future that completes when the offset is durable. It fails with CursorFenced if another consumer has
+     *     taken the cursor, and with Deleted if it was deleted.
+     */
     CompletableFuture<Void> reset(long offset);
 
     /**
      * Writes the pending commits and releases the cursor, so that the next consumer does not wait for the lease to
      * expire. Closing the namespace releases its cursors too.
+     *
+     * @return a future that completes when the cursor is released
      */
     CompletableFuture<Void> release();
 

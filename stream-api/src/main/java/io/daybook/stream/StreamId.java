@@ -1,19 +1,26 @@
 package io.daybook.stream;
 
 /**
- * Identifies a stream for ever: random, assigned at creation, never used again. Names may change, ids do not.
+ * The permanent id of a stream. It is chosen at random when the stream is created, is not changed by a rename, and is
+ * never reused. Its text form is 16 hexadecimal digits.
  *
- * @param value any number but 0, written as 16 hexadecimal digits
+ * @param value any number except 0
  */
 public record StreamId(long value) implements Comparable<StreamId> {
 
     public StreamId {
         if (value == 0) {
-            throw new IllegalArgumentException("a stream id is not 0");
+            throw new IllegalArgumentException("a stream id must not be 0");
         }
     }
 
-    /** Reads 16 hexadecimal digits. */
+    /**
+     * Parses a stream id.
+     *
+     * @param hex 16 hexadecimal digits, as {@link #toString} returns them
+     * @return the id
+     * @throws IllegalArgumentException if {@code hex} is not a stream id
+     */
     public static StreamId parse(String hex) {
         if (hex.length() != 16) {
             throw new IllegalArgumentException("'" + hex + "' is not a stream id: 16 hexadecimal digits are needed");

@@ -4,18 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream as its record and its last segment show it.
+ * The description of a stream at one moment.
  *
- * @param name its name
- * @param id its identity
- * @param config how it is kept
- * @param createdMillis when it was made, ms since the epoch
- * @param epoch how often it changed hands
- * @param owner who may append, or null when released
- * @param sealed true when nothing will ever be appended again
- * @param head oldest offset that can be read
- * @param tail offset the next committed record will get; a lower bound
- * @param segments its segments in order
+ * @param name the name of the stream
+ * @param id the permanent id of the stream
+ * @param config the configuration of the stream
+ * @param createdMillis the time of creation, in milliseconds since the epoch
+ * @param epoch the ownership epoch, which increases each time a writer acquires the stream
+ * @param owner the process that may append, or null if the stream has no owner
+ * @param sealed true if no record can ever be appended again
+ * @param head the offset of the oldest record that can be read
+ * @param tail the offset after the last committed record; a lower bound while a writer is open
+ * @param segments the segments, oldest first
  */
 public record StreamInfo(
         String name,
@@ -33,20 +33,20 @@ public record StreamInfo(
         segments = List.copyOf(segments);
     }
 
-    /** Records that can be read. */
+    /** Returns the number of records between the head and the tail. */
     public long recordCount() {
         return tail - head;
     }
 
     /**
-     * One ledger of the stream.
+     * A segment of a stream: the range of records that is stored in one ledger.
      *
-     * @param sequence its number
-     * @param ledger its ledger
-     * @param state NEXT, OPEN, CLOSED or LOST
-     * @param startOffset first offset, −1 while NEXT
-     * @param endOffset offset after its last record, −1 until closed
-     * @param bytes stored bytes once closed, else 0
+     * @param sequence the number of the segment within its stream
+     * @param ledger the id of the ledger
+     * @param state {@code NEXT} (created, but not yet written), {@code OPEN}, {@code CLOSED} or {@code LOST}
+     * @param startOffset the offset of the first record; −1 in state {@code NEXT}
+     * @param endOffset the offset after the last record; −1 until the segment is closed
+     * @param bytes the stored size of one copy; 0 until the segment is closed
      */
     public record Segment(long sequence, long ledger, String state, long startOffset, long endOffset, long bytes) {}
 }

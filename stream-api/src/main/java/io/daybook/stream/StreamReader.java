@@ -5,27 +5,39 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 
 /**
- * Follows a stream in offset order, across segments and owners, and waits at the tail.
+ * An asynchronous reader of one stream. It returns records in offset order, across segments and owners, and waits for
+ * new records at the tail.
  *
- * <p><b>Threads.</b> Safe from any thread; futures complete on {@linkplain io.daybook.base.exec.Loop the stream's loop}. One {@code next} may be
- * outstanding at a time.
+ * <p><b>Threads.</b> All methods are thread-safe, but only one call of {@code next} may be pending at a time. Futures
+ * complete on an I/O thread, so their callbacks must not block.
  *
- * <p><b>Failure.</b> Futures fail with {@link StreamException}. After Corrupt or DataLost the reader stays where it is. Records up to the failure
- * are delivered before it.
+ * <p><b>Failures.</b> Futures fail with a {@link StreamException}. If some records cannot be read, the reader first
+ * returns all records before them, then fails with {@code OffsetTruncated}, {@code DataLost} or {@code Corrupt}, and
+ * keeps its position.
  *
  * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
  * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface StreamReader extends AutoCloseable {
 
-    /** Up to 1,000 records and 1 MiB, waiting as long as it takes for the first. */
+    /**
+     * Reads up to 1,000 records or about 1 MiB, and waits without a timeout for the first record.
+     *
+     * @return a future with the records, which are empty at the end of a sealed stream
+     */
     default CompletableFuture<Records> next() {
         return next(1_000, 1 << 20, Duration.ofDays(36_500));
     }
 
     /**
-     * The next records: at least one, or none once {@code maxWait} has passed or at the end of the stream. Ends at {@code maxRecords}, or behind
-     * the record that brings the content to {@code maxBytes} or more. Cancelling the future consumes nothing.
+     * Reads the next records, and waits for the first one if the reader is at the tail.
+     *
+     * @param maxRecords the maximum number of records, at least 1
+     * @param maxBytes the result ends with the record that brings its total size to this value or more; at least 1
+     * @param maxWait how long to wait for the first record
+     * @return a future with the records, which are empty after the timeout and at the end of a sealed stream. It fails
+     *     with {@code Invalid} if an argument is out of range or another read is pending. Cancelling it consumes no
+     *     records.
      */
     CompletableFuture<Records> next(int maxRecords, long maxBytes, Duration maxWait);
 
@@ -39,15 +51,16 @@ public interface StreamReader extends AutoCloseable {
         return new RecordsPublisher(this);
     }
 
+    /** Returns the id of the stream. */
     StreamId stream();
 
-    /** Offset of the next record to be delivered. */
+    /** Returns the offset of the next record that this reader will return. */
     long offset();
 
-    /** The position as a word that can be kept and opened again. */
+    /** Returns the position of this reader as a token that can be stored and passed to {@link StartPosition#token}. */
     PositionToken position();
 
-    /** Gives up buffers and handles; a waiting {@code next} fails with Closed. */
+    /** Closes the reader and frees its buffers, without blocking. A pending read fails with {@code Closed}. */
     @Override
     void close();
 }

@@ -5,105 +5,158 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The right to append to one stream, held by at most one process at a time.
+ * An asynchronous writer of one stream. A direct writer owns its stream, and at most one process owns a stream at a
+ * time. Records get consecutive offsets in the order of the calls.
  *
- * <p><b>Threads.</b> Safe from any thread. Futures complete on {@linkplain io.daybook.base.exec.Loop the stream's loop}, in the order in which
- * requests were handed in, except that a request refused for its shape or for want of room fails at once; a stage that takes long belongs on the
- * application's own executor.
+ * <p><b>Threads.</b> All methods are thread-safe. Futures complete on an I/O thread, so their callbacks must not block.
+ * They complete in the order of the calls, except that an append that is rejected without being sent can fail earlier.
  *
- * <p><b>Failure.</b> Futures fail with {@link StreamException}, whose {@link StreamException#outcome()} says whether the records may still turn up.
- * A writer that lost its stream is finished: open another.
+ * <p><b>Failures.</b> Futures fail with a {@link StreamException}, whose {@linkplain StreamException#outcome outcome}
+ * says whether the records may have been stored. After {@code OwnershipLost}, {@code Deleted} or {@code SealedStream},
+ * all further calls fail.
  *
- * <p><b>Limits.</b> Requests waiting to be sent are bounded in bytes; with the bound reached an append is refused with Throttled. Await
- * {@link #writable()} before handing in more, or let the request wait with {@link AppendOptions#mayWait()}.
- * Later appends can succeed after a refused one, so check every future, or open the writer with
- * {@link WriterOptions#withStopOnRefusal}.
+ * <p><b>Back-pressure.</b> The queue of unsent appends is bounded. An {@linkplain WriterOptions#withOrdered ordered}
+ * writer blocks the caller while the queue is full, and accepts no append after a failed one. Other writers fail an
+ * append with {@code Throttled} if the queue is full, and can store later appends, so the caller must check every
+ * future.
+ *
+ * <p><b>Closing.</b> {@link #close} returns a future, so this interface cannot extend {@link AutoCloseable}. For
+ * try-with-resources, use {@code LogWriter}, which also has asynchronous appends.
  *
  * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
  * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface StreamWriter {
 
-    /** Appends one record; completes with its offset once it is durable. */
+    /**
+     * Appends one record.
+     *
+     * @param record the record
+     * @return a future that completes with the record's offset when an ack quorum of bookies has the record on disk
+     */
     CompletableFuture<AppendResult> append(LogRecord record);
 
-    /** Appends records that become visible together, with consecutive offsets, or not at all. */
+    /**
+     * Appends records atomically: either all of them are stored, with consecutive offsets, or none is.
+     *
+     * @param records at least one record; together they must fit into {@link StreamConfig#batchSizeMax}
+     * @param options the conditions of the append, and its producer
+     * @return a future that completes with the offsets when an ack quorum of bookies has the records on disk
+     */
     CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options);
 
-    /** Completes when there is room for more: at once, when half of the queue has been sent, or when the writer has ended. */
+    /**
+     * Waits for free space in the queue. Use this method for back-pressure in code that must not block.
+     *
+     * @return a future that completes when the queue is at most half full, or when the writer is closed or has failed
+     */
     CompletableFuture<Void> writable();
 
-    /** Completes when everything handed in before has been committed or has failed. */
+    /**
+     * Sends the queued appends immediately.
+     *
+     * @return a future that completes when all earlier appends have succeeded or failed
+     */
     CompletableFuture<Void> flush();
 
     /**
-     * Completes with the stream's tail when something that was sent after this call has been committed. So this writer still owned the stream when it was
-     * called, and no append that anybody was told of before is missing below that offset.
+     * Checks that this writer still owns the stream, and finds the exact tail. This takes one write to the bookies.
+     * Every append that any writer had acknowledged before this call is below the returned offset.
+     *
+     * @return a future with the tail
      */
     default CompletableFuture<Long> barrier() {
         return unsupported("set barriers");
     }
 
     /**
-     * Raises the stream's fence to {@code value}, such as the term of an elected leader: appends that name a smaller one with {@link AppendOptions#fence} are
-     * refused from now on, also by later owners. Completes with the tail once that is durable; fails with FenceRejected if the stream has seen a larger one.
+     * Raises the fencing token of the stream. From then on, this writer and all later ones reject appends with a
+     * smaller {@linkplain AppendOptions#withFence token}.
+     *
+     * @param value the new token, such as the term of an elected leader; not negative
+     * @return a future that completes with the tail when the token is durable. It fails with {@code FenceRejected} if
+     *     the stream has a larger token.
      */
     default CompletableFuture<Long> fence(long value) {
         return unsupported("raise fences");
     }
 
     /**
-     * The {@link ProducerSequence#sequence} of the last append of {@code producer} that is in the stream, −1 if none is known; counts everything handed in
-     * before.
+     * Finds the sequence number of a producer's last stored append, after all earlier calls have completed. A producer
+     * that restarts continues with the next number.
+     *
+     * @param producer the {@linkplain ProducerSequence#producer id} of the producer
+     * @return a future with the sequence number, or with −1 if the stream does not know the producer
      */
     default CompletableFuture<Long> lastSequence(long producer) {
-        return unsupported("number appends");
+        return unsupported("look up sequence numbers");
     }
 
     /**
-     * What became of an append that failed with outcome UNKNOWN, as its {@link StreamException#attempt()} names it: where its records are, or nothing if they are
-     * not in the stream and never will be. Ask the writer that was opened after the one that failed. Fails with OffsetTruncated or DataLost if that part of the stream is gone.
+     * Finds out whether an append with an unknown outcome was stored. Call this method on a writer that was opened
+     * after the one that failed.
+     *
+     * @param attempt the {@link StreamException#attempt} of the failure
+     * @return a future with the offsets of the records, or with an empty value if they are not stored and never will
+     *     be. It fails with {@code OffsetTruncated} or {@code DataLost} if that part of the stream no longer exists.
      */
     default CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
-        return unsupported("tell what became of appends");
+        return unsupported("resolve appends");
     }
 
-    /** Starts a new segment; completes when appends go there. */
+    /**
+     * Closes the current segment and starts a new one.
+     *
+     * @return a future that completes when appends go to the new segment. It fails with {@code Unsupported} through a
+     *     proxy.
+     */
     CompletableFuture<Void> roll();
 
+    /** Returns the id of the stream. */
     StreamId stream();
 
-    /** The number of this ownership; a later owner has a larger one. */
+    /** Returns the ownership epoch of this writer. Each later owner of the stream has a larger epoch. */
     long epoch();
 
-    /** Offset the next request will get if all before it succeed. */
+    /** Returns the offset that the next record will get if all pending appends succeed. */
     long assignedTail();
 
-    /** Offset after the last committed record. */
+    /** Returns the offset after the last record that this writer knows to be committed. */
     long committedTail();
 
     /**
-     * Sends what was handed in, ends the segment and gives the stream back, so that the next owner needs no recovery. Later appends are refused.
-     * Closing twice gives the same future.
+     * Sends the queued appends, closes the segment and releases the stream, so that the next writer neither waits nor
+     * recovers. Later appends fail with {@code Closed}. This method is idempotent.
+     *
+     * @return a future that completes when the stream is released
      */
     CompletableFuture<Void> close();
 
     /**
-     * Ends the stream for good behind what was handed in: nobody can append to it again, and readers are told the end. The writer is closed, too. Fails with
-     * Closed if it was before.
+     * Sends the queued appends, seals the stream and closes this writer. No record can ever be appended to a sealed
+     * stream, and its readers stop after the last record.
+     *
+     * @return a future that completes when the stream is sealed. It fails with {@code Closed} if the writer was already
+     *     closed.
      */
     default CompletableFuture<Void> seal() {
         return unsupported("seal streams");
     }
 
-    /** Stops at once; what is in flight fails with outcome UNKNOWN, the next owner recovers the end. */
+    /**
+     * Stops the writer immediately. Appends in flight fail with the outcome {@code UNKNOWN}, and the next writer
+     * recovers the open segment.
+     */
     void abort();
 
-    /** Completes when the writer has ended: normally after {@link #close()} or {@link #abort()}, else with the reason. */
+    /**
+     * Returns a future that completes when the writer has stopped. It completes normally after {@link #close} or
+     * {@link #abort}, and otherwise fails with the reason.
+     */
     CompletableFuture<Void> closed();
 
     private static <T> CompletableFuture<T> unsupported(String what) {
         return CompletableFuture.failedFuture(
-                new StreamException.Unsupported("this kind of writer cannot " + what, null));
+                new StreamException.Unsupported("this StreamWriter implementation cannot " + what, null));
     }
 }

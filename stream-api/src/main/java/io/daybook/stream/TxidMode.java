@@ -1,9 +1,13 @@
 package io.daybook.stream;
 
-/** Who gives records their ordering number; fixed at creation. */
+/**
+ * Says who assigns the transaction ids (txids) of a stream. A txid is a number that never decreases from one record to
+ * the next, so a reader can {@linkplain StartPosition#txid start} at one. The mode cannot be changed after the stream
+ * is created.
+ */
 public enum TxidMode {
-    /** The stream: it equals the timestamp and is not stored. */
+    /** The txid of a record is its timestamp. */
     TIMESTAMP,
-    /** The caller, on every record, never smaller than that of the record before. */
+    /** The application {@linkplain LogRecord#withTxid sets} a txid on every record. */
     APPLICATION
 }

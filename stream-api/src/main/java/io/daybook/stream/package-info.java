@@ -1,10 +1,10 @@
 /**
- * Named, ordered, durable sequences of records: what an application that writes or follows a stream imports.
+ * The types of the stream API. A stream is a named, ordered and durable sequence of records.
  *
- * <p>Read {@link io.daybook.stream.LogStream}, {@link io.daybook.stream.StreamWriter}, {@link io.daybook.stream.StreamReader}, then the values
- * {@link io.daybook.stream.LogRecord}, {@link io.daybook.stream.ReadRecord}, {@link io.daybook.stream.StreamConfig}; failures are {@link
- * io.daybook.stream.StreamException}. Values, interfaces and errors only: writers and readers are found in the packages below, meet ledgers through
- * the interfaces of {@code io.daybook.ledger}, and know neither sockets nor ZooKeeper. A stream's state lives on one loop.
+ * <p>Applications connect with {@code io.daybook.namespace.Daybook}. They append {@link io.daybook.stream.LogRecord}s
+ * and read {@link io.daybook.stream.ReadRecord}s. {@link io.daybook.stream.StreamWriter} and
+ * {@link io.daybook.stream.StreamReader} are the asynchronous writer and reader, {@link io.daybook.stream.StreamConfig}
+ * configures a stream, and operations fail with a {@link io.daybook.stream.StreamException}.
  */
 @NullMarked
 package io.daybook.stream;

@@ -14,8 +14,12 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** What {@link DaybookTest} does: one cluster for each number of bookies, one connection for each test. */
-@SuppressWarnings("deprecation") // CloseableResource: what releases of JUnit before 5.13 close
+/**
+ * The JUnit extension behind {@link DaybookTest}. It starts one cluster for each requested number of bookies, and opens
+ * one connection for each test.
+ */
+// JUnit releases before 5.13 close only a CloseableResource, not an AutoCloseable.
+@SuppressWarnings("deprecation")
 final class DaybookExtension implements ParameterResolver, AfterEachCallback, TestExecutionExceptionHandler {
     private static final Namespace STORE = Namespace.create(DaybookExtension.class);
     private static final AtomicInteger NAMESPACES = new AtomicInteger();
@@ -54,10 +58,10 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
                 .daybook();
     }
 
-    /** The cluster of the test's class, started if it is the first to want it. */
+    /** Returns the cluster of the test's class, and starts it on first use. */
     private static TestCluster cluster(ExtensionContext context) {
         int bookies = asked(context)
-                .orElseThrow(() -> new IllegalStateException("a test gets its cluster from @DaybookTest at its class"))
+                .orElseThrow(() -> new IllegalStateException("a test needs @DaybookTest on its class to get a cluster"))
                 .bookies();
         return context.getRoot()
                 .getStore(STORE)
@@ -65,13 +69,15 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
                 .cluster();
     }
 
-    /** What stands at the test's class, or at the one around it: {@code @Nested} classes have the same cluster. */
+    /**
+     * Finds the annotation on the test's class or on an enclosing class, so that {@code @Nested} classes inherit it.
+     */
     private static Optional<DaybookTest> asked(ExtensionContext context) {
         Optional<DaybookTest> here = AnnotationSupport.findAnnotation(context.getTestClass(), DaybookTest.class);
         return here.isPresent() ? here : context.getParent().flatMap(DaybookExtension::asked);
     }
 
-    /** The cluster that this test has used, if any. */
+    /** Returns the cluster of the test's class if it has been started, and otherwise null. */
     private static @Nullable TestCluster used(ExtensionContext context) {
         Store all = context.getRoot().getStore(STORE);
         return asked(context)
@@ -88,7 +94,7 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
         }
     }
 
-    /** A failure tells what state the cluster was in: what the test did to it is easily forgotten. */
+    /** Adds the injected faults to a test's failure, because they often explain it. */
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
         TestCluster cluster = used(context);
@@ -98,7 +104,7 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
         throw failure;
     }
 
-    /** A sentence beside a failure, not a failure of its own. */
+    /** A description of the cluster's state that is printed with a failure. It has no stack trace. */
     private static final class Circumstances extends Exception {
         private static final long serialVersionUID = 1;
 

@@ -10,19 +10,20 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
- * Gives the tests of a class a cluster in this JVM. A test method, {@code @BeforeEach} or {@code @AfterEach} may have these parameters:
+ * Gives the tests of a class a Daybook cluster that runs in the same JVM. Test methods, and {@code @BeforeEach} and
+ * {@code @AfterEach} methods, may declare these parameters:
  *
  * <ul>
- *   <li>{@link io.daybook.namespace.Daybook}: a connection to a namespace of this test's own;
- *   <li>{@link TestCluster}: the cluster itself, to make it fail.
+ *   <li>{@link io.daybook.namespace.Daybook}: a connection to a new namespace that only this test uses;
+ *   <li>{@link TestCluster}: the cluster, for injecting faults.
  * </ul>
  *
- * <p>The cluster starts with the first test that needs it and serves all tests of the JVM that want as many bookies. Faults end after each test. Of tests that run in parallel those
- * with a cluster wait for each other, since they would see each other's faults.
+ * <p>A {@code @BeforeAll} method may declare the same parameters. All tests of the class then share its namespace.
+ * {@code @Nested} classes use the cluster of their enclosing class.
  *
- * <p>{@code @Nested} classes have the cluster of the class around them.
- *
- * <p>A {@code @BeforeAll} method may have the same parameters; the namespace is then that of all tests of the class.
+ * <p>The cluster starts on first use, and is shared by all tests in the JVM that request the same number of bookies.
+ * Faults are removed after each test. Annotated classes do not run in parallel with each other, because they would see
+ * each other's faults.
  */
 @Documented
 @Inherited
@@ -32,6 +33,11 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock("io.daybook.testkit.TestCluster")
 public @interface DaybookTest {
 
-    /** How many bookies there are, 1 to 100. Streams want three; with a fourth, one may fail and new segments still find three. */
+    /**
+     * The number of bookies, from 1 to 100. A stream with the default configuration needs three. With four, it can
+     * still start new segments while one bookie is down.
+     *
+     * @return the number of bookies
+     */
     int bookies() default 3;
 }

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What is wrong with one bookie's disk and network. Set by the test, read by the bookie's loops. */
+/**
+ * The disk and network faults that are currently injected into one bookie. The test's thread sets them, and the
+ * bookie's loops read them.
+ */
 final class Faults {
     private final Set<Conn> connections = ConcurrentHashMap.newKeySet();
 
@@ -16,7 +19,7 @@ final class Faults {
     private volatile boolean full;
     private volatile boolean cut;
 
-    /** {@code real} with these faults in it. */
+    /** Wraps the transport and disk of {@code real} so that they apply these faults. */
     BookieSeams under(BookieSeams real) {
         return real.with(new FaultyTransport(real.transport(), this), new FaultyDisk(real.disk(), this));
     }
@@ -44,7 +47,7 @@ final class Faults {
         }
     }
 
-    /** A connection from a client was made: it is closed at once if connections are cut. */
+    /** Registers a new connection from a client, and closes it immediately if the network is cut. */
     void opened(Conn connection) {
         connections.add(connection);
         if (cut) {
@@ -62,7 +65,7 @@ final class Faults {
         cut = false;
     }
 
-    /** Each fault in words; empty if there is none. */
+    /** Returns a description of each active fault. */
     List<String> told() {
         List<String> words = new ArrayList<>();
         if (!slowness.isZero()) {

@@ -8,7 +8,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A bookie's disk, which can be slow, or seem full to who asks for its room. */
+/** Wraps a bookie's disk to delay its reads and syncs, or to report that it has no free space. */
 record FaultyDisk(Disk real, Faults faults) implements Disk {
 
     @Override
@@ -51,7 +51,7 @@ record FaultyDisk(Disk real, Faults faults) implements Disk {
         return real.space(directory, caller).thenApply(space -> faults.isFull() ? new Space(space.total(), 0) : space);
     }
 
-    /** A file whose reads and syncs are told of later than they are done. */
+    /** A file that delays the completion of its reads and syncs. */
     private record SlowFile(DiskFile real, Loop owner, Faults faults) implements DiskFile {
 
         private <T> Promise<T> later(Promise<T> done) {

@@ -11,7 +11,7 @@ import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A bookie's network, whose connections from clients can be cut. */
+/** Wraps a bookie's transport so that a test can close the connections from clients. */
 record FaultyTransport(Transport real, Faults faults) implements Transport {
 
     @Override
@@ -34,7 +34,7 @@ record FaultyTransport(Transport real, Faults faults) implements Transport {
         real.close();
     }
 
-    /** Tells of each connection. */
+    /** Registers each accepted connection with {@link Faults}. */
     private record Noting(Acceptor acceptor, Faults faults) implements Acceptor {
         @Override
         public ConnHandler accept(Conn conn) {
@@ -49,7 +49,7 @@ record FaultyTransport(Transport real, Faults faults) implements Transport {
         }
     }
 
-    /** Tells when its connection has closed. */
+    /** Removes its connection from {@link Faults} when the connection closes. */
     private record Noted(ConnHandler handler, Faults faults) implements ConnHandler {
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {

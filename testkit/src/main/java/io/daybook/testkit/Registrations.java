@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
-/** Waits for what bookies have in the metadata store: that others know of their state. The test's thread. */
+/**
+ * Reads and waits for the registrations of bookies in ZooKeeper, so that a test continues only when clients can see a
+ * change of a bookie's state. Used by the test's thread only.
+ */
 final class Registrations implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 30;
 
@@ -34,10 +37,12 @@ final class Registrations implements AutoCloseable {
         return new Registrations(cluster, new BookieRegistry(cluster.store(), layout));
     }
 
-    /** A bookie on one of the two lists, as entered in one session. */
+    /**
+     * The registration of a bookie as writable or read-only, with the ZooKeeper session that owns its ephemeral node.
+     */
     record Entry(BookieId bookie, boolean readOnly, long session) {}
 
-    /** How {@code bookie}, which is running, is listed now. */
+    /** Returns the current registration of a running bookie. */
     Entry find(BookieId bookie) {
         for (boolean readOnly : new boolean[] {false, true}) {
             MetaStore.Node node =
@@ -47,15 +52,15 @@ final class Registrations implements AutoCloseable {
             }
         }
         throw new IllegalStateException(
-                "bookie %s is not on the cluster's list though it runs; its log says why".formatted(bookie));
+                "bookie %s is running but not registered; its log says why".formatted(bookie));
     }
 
-    /** Returns when {@code bookie} is on the list of those that take entries, or that do not. */
+    /** Waits until {@code bookie} is registered as read-only or as writable. */
     void awaitListed(BookieId bookie, boolean readOnly) {
         await(bookie, readOnly, session -> true);
     }
 
-    /** Returns when the bookie has entered itself in another session. */
+    /** Waits until the bookie has registered again in a new session. */
     void awaitAfter(Entry before) {
         await(before.bookie(), before.readOnly(), session -> session != before.session());
     }
@@ -65,7 +70,8 @@ final class Registrations implements AutoCloseable {
         Promise<Void> there = loop().promise();
         Runnable look = () -> Futures.whenDone(cluster.store().get(path, loop()), loop(), (node, failure) -> {
             if (node != null && session.test(node.ephemeralOwner())) {
-                there.complete(null); // after a failure the watch calls again
+                // A failed read needs no handling, because the watch triggers another check.
+                there.complete(null);
             }
         });
         MetaStore.Watch watch = cluster.store().watch(path, look, loop());
@@ -78,7 +84,7 @@ final class Registrations implements AutoCloseable {
                             .formatted(bookie, readOnly ? "read-only" : "writable", TIMEOUT_SECONDS),
                     late);
         } catch (ExecutionException | InterruptedException ended) {
-            throw new IllegalStateException("the wait for bookie %s has ended: %s".formatted(bookie, ended), ended);
+            throw new IllegalStateException("the wait for bookie %s failed: %s".formatted(bookie, ended), ended);
         } finally {
             watch.close();
         }

@@ -6,7 +6,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One bookie of a {@link TestCluster}, which can be stopped, started and made to fail. Faults add up until {@link #heal}. */
+/**
+ * One bookie of a {@link TestCluster}, which a test can stop, start and inject faults into. Faults can be combined, and
+ * last until {@link #heal} or the end of the test.
+ */
 public final class TestBookie {
     private final EmbeddedBookies servers;
     private final int number;
@@ -22,7 +25,7 @@ public final class TestBookie {
         this.registrations = registrations;
     }
 
-    /** Its name, as the cluster has it. */
+    /** Returns the id under which the bookie is registered. */
     public String name() {
         return id().value();
     }
@@ -31,12 +34,16 @@ public final class TestBookie {
         return servers.id(number);
     }
 
-    /** Whether it was started last, not stopped. */
+    /** Returns whether the bookie is running. */
     public boolean running() {
         return running;
     }
 
-    /** Stops it in order. */
+    /**
+     * Stops the bookie gracefully, if it is running.
+     *
+     * @return this bookie
+     */
     public TestBookie stop() {
         if (running) {
             running = false;
@@ -45,7 +52,11 @@ public final class TestBookie {
         return this;
     }
 
-    /** Stops it as if its process had died: connections are reset, and nothing more is written. */
+    /**
+     * Stops the bookie as if its process had been killed: connections are reset, and nothing more is written to disk.
+     *
+     * @return this bookie
+     */
     public TestBookie crash() {
         if (running) {
             running = false;
@@ -54,7 +65,11 @@ public final class TestBookie {
         return this;
     }
 
-    /** Starts it again with the files that it had. */
+    /**
+     * Starts the bookie again with its existing data, if it is not running.
+     *
+     * @return this bookie
+     */
     public TestBookie start() {
         if (!running) {
             servers.restart(number);
@@ -63,13 +78,23 @@ public final class TestBookie {
         return this;
     }
 
-    /** Has each read and sync of its disks take {@code longer} than it does. */
+    /**
+     * Slows down the bookie's disks.
+     *
+     * @param longer the delay that is added to each read and each sync
+     * @return this bookie
+     */
     public TestBookie slowDisk(Duration longer) {
         faults.slow(longer);
         return this;
     }
 
-    /** Leaves no room on its disks. It then takes no new entries, but serves those that it has. */
+    /**
+     * Makes the bookie's disks report no free space, and waits until the bookie is read-only. It then rejects new
+     * entries, but still serves reads.
+     *
+     * @return this bookie
+     */
     public TestBookie fullDisk() {
         faults.full(true);
         if (running) {
@@ -78,13 +103,22 @@ public final class TestBookie {
         return this;
     }
 
-    /** Cuts its connections to clients, and each new one at once. It stays on the cluster's list, since it still reaches the metadata store. */
+    /**
+     * Closes the bookie's connections from clients, and each new one immediately. The bookie stays registered, because
+     * it can still reach ZooKeeper.
+     *
+     * @return this bookie
+     */
     public TestBookie cut() {
         faults.cut(true);
         return this;
     }
 
-    /** Ends all its faults, and starts it if it is down. */
+    /**
+     * Removes all faults of the bookie, and starts it if it is not running.
+     *
+     * @return this bookie
+     */
     public TestBookie heal() {
         boolean wasFull = faults.isFull();
         faults.clear();
@@ -99,7 +133,7 @@ public final class TestBookie {
         return !running || !faults.told().isEmpty();
     }
 
-    /** Its state, for people. */
+    /** Describes the state and the faults of the bookie. */
     @Override
     public String toString() {
         List<String> state = new ArrayList<>(faults.told());

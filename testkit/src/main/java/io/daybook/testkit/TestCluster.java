@@ -11,12 +11,16 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The cluster of a {@link DaybookTest}: a ZooKeeper server and bookies 0, 1, … on free loopback ports, with their files in a temporary folder.
+ * The cluster of a {@link DaybookTest}: a ZooKeeper server and bookies that are numbered from 0. They listen on free
+ * loopback ports and keep their files in a temporary directory.
  *
- * <p><b>Threads.</b> One at a time. Methods return when the cluster has noticed what they did.
+ * <p>This class is not thread-safe. Its methods block until the change has taken effect in the cluster.
  */
 public final class TestCluster {
-    /** A bookie writes its first one full before it starts, which would take most of the time. */
+    /**
+     * A small journal file, because a bookie fills its first file at startup, which would take most of the startup
+     * time.
+     */
     private static final DataSize JOURNAL_FILE = DataSize.mebibytes(16);
 
     private final EmbeddedBookies servers;
@@ -31,7 +35,13 @@ public final class TestCluster {
         }
     }
 
-    /** Starts a cluster of {@code n} bookies, for tests without {@link DaybookTest}. */
+    /**
+     * Starts a cluster for a test that does not use {@link DaybookTest}. The caller must {@link #close} it.
+     *
+     * @param n the number of bookies
+     * @return the running cluster
+     * @throws IllegalArgumentException if {@code n} is not between 1 and 100
+     */
     public static TestCluster start(int n) {
         Check.argument(n >= 1 && n <= 100, "a test cluster has 1 to 100 bookies, not %s", n);
         List<Faults> faults = new ArrayList<>();
@@ -50,26 +60,38 @@ public final class TestCluster {
     }
 
     /**
-     * Its address, for programs that connect by themselves. With {@link Daybook#connect(String)} they use the namespace {@code default}, which all tests share: let each have streams with names of
-     * its own there.
+     * Returns the URI of the cluster, for an application that calls {@link Daybook#connect(String)} itself. Without the
+     * setting {@code client.namespace}, such a connection uses the namespace {@code default}. All tests share that
+     * namespace, so each test should use its own stream names.
      */
     public String uri() {
         return servers.uri().toString();
     }
 
-    /** One more connection, to the namespace of this name; the caller closes it. */
+    /**
+     * Opens another connection, which the caller must close.
+     *
+     * @param namespace the name of the namespace; it is created on first use
+     * @return the connection
+     */
     public Daybook connect(String namespace) {
         return Daybook.of(Namespaces.connect(
                         uri(), NamespaceConfig.DEFAULT.withNamespace(namespace).withAddress("test"))
                 .join());
     }
 
-    /** How many bookies there are, running or not. */
+    /** Returns the number of bookies, including those that are not running. */
     public int size() {
         return bookies.size();
     }
 
-    /** Bookie {@code k}, from 0 on. */
+    /**
+     * Returns one of the bookies.
+     *
+     * @param k the number of the bookie, from 0
+     * @return the bookie
+     * @throws IllegalArgumentException if the cluster has no such bookie
+     */
     public TestBookie bookie(int k) {
         Check.argument(
                 k >= 0 && k < bookies.size(),
@@ -80,8 +102,8 @@ public final class TestCluster {
     }
 
     /**
-     * Ends every session with the metadata store, as when processes were silent for too long: owners of streams have lost them until they notice, and bookies enter themselves anew. Returns when the
-     * bookies have.
+     * Expires all ZooKeeper sessions, as a long pause of every process would. Other processes can then acquire the
+     * streams of a client until that client has a new session. Returns when the bookies have registered again.
      */
     public void loseSessions() {
         List<Registrations.Entry> before = bookies.stream()
@@ -92,7 +114,7 @@ public final class TestCluster {
         before.forEach(registrations::awaitAfter);
     }
 
-    /** Ends all faults and starts the bookies that are down. */
+    /** Removes all faults, and starts the bookies that are not running. */
     public void heal() {
         bookies.forEach(TestBookie::heal);
     }
@@ -101,13 +123,13 @@ public final class TestCluster {
         return bookies.stream().anyMatch(TestBookie::hasFault);
     }
 
-    /** Stops everything and deletes the files. */
+    /** Stops all servers and deletes their files. */
     public void close() {
         registrations.close();
         servers.close();
     }
 
-    /** The state of each bookie, for people. */
+    /** Describes the state and the faults of each bookie. */
     @Override
     public String toString() {
         return bookies.stream()

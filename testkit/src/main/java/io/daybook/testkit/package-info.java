@@ -1,8 +1,8 @@
 /**
- * For tests of programs that use Daybook: {@link io.daybook.testkit.DaybookTest} gives them a cluster in their own JVM, and {@link
- * io.daybook.testkit.TestBookie} faults for it.
+ * Support for testing applications that use Daybook. {@link io.daybook.testkit.DaybookTest} runs a cluster in the JVM
+ * of the tests, and {@link io.daybook.testkit.TestBookie} injects faults into it.
  *
- * <p>All bookies are whole ones, of the production classes; a fault replaces only what a bookie stands on.
+ * <p>The bookies run the production code. Faults are injected only into their disks and network connections.
  */
 @NullMarked
 package io.daybook.testkit;

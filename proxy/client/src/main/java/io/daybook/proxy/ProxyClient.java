@@ -7,27 +7,34 @@ import io.daybook.proxy.client.ProxyNamespace;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Connects to streams through proxies. Addresses have the form {@code daybook://host:port,host:port}. */
+/**
+ * The client for {@code daybook://host:port,host:port} URIs, which reaches streams through proxies. Applications use it
+ * through {@code Daybook.connect} and {@code Daybook.connectAsync}.
+ */
 public final class ProxyClient implements NamespaceProvider {
 
     /**
-     * Connects in plaintext and without a token. Fails with Unavailable if no proxy responds.
+     * Connects in plaintext and without a token.
      *
-     * @param uri the proxies
+     * @param uri the addresses of the proxies
+     * @return a future with the namespace; it fails with {@code Unavailable} if no proxy responds
      * @throws IllegalArgumentException if {@code uri} is malformed
+     * @deprecated use {@link io.daybook.namespace.Daybook#connectAsync(String)}
      */
-    public static CompletableFuture<Namespace> connect(String uri) {
+    @Deprecated @SuppressWarnings("InlineMeSuggester") public static CompletableFuture<Namespace> connect(String uri) {
         return connect(uri, ProxyClientConfig.DEFAULT);
     }
 
     /**
-     * Connects with a configuration. Fails with Unavailable if no proxy responds.
+     * Connects with a configuration.
      *
-     * @param uri the proxies
+     * @param uri the addresses of the proxies
      * @param config the token, TLS, timeout and batching
+     * @return a future with the namespace; it fails with {@code Unavailable} if no proxy responds
      * @throws IllegalArgumentException if {@code uri} is malformed
+     * @deprecated use {@link io.daybook.namespace.Daybook#connectAsync(String, Map)}
      */
-    public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
+    @Deprecated @SuppressWarnings("InlineMeSuggester") public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
         return ProxyNamespace.connect(uri, config);
     }
 

@@ -1,5 +1,6 @@
 /**
- * Streams for programs that are no ledger clients: {@link io.daybook.proxy.server.ProxyServer} owns streams and appends to them for whoever sends it HTTP requests.
+ * The client that reaches streams through proxies, without a connection to ZooKeeper or bookies. Applications select it
+ * by passing a {@code daybook://} URI to {@code Daybook.connect}.
  */
 @NullMarked
 package io.daybook.proxy;

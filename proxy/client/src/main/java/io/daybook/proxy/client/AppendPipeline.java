@@ -22,15 +22,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the appends of one writer over an append session, and reports their results in order.
+ * Sends the appends of one writer over an append session, which is a streaming gRPC call, and reports their results in
+ * order.
  *
  * <p>Each request has a producer sequence number, so it is stored at most once. When a session fails, the requests
- * without a response are resent in a new one, possibly to another proxy, until the retry timeout.
+ * without a response are resent in a new session, possibly to another proxy, until the retry timeout. Such a request is
+ * <em>in doubt</em> if the failed session may have stored it.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the client's loop.
  */
 final class AppendPipeline {
-    /** A stream remembers the offsets of this many requests of a producer. */
+    /** A stream remembers the offsets of only this many recent requests of a producer, so more could not be resent. */
     private static final int IN_FLIGHT_MAX = 8;
 
     /** With this many requests in flight, small appends wait to be batched. */
@@ -70,7 +72,7 @@ final class AppendPipeline {
     private String avoidedUrl = "";
     private boolean started;
 
-    /** Whether the producer is that of an earlier writer, and the stream has not accepted it from this one yet. */
+    /** Whether the producer id was taken over from a closed writer, and no request of this writer has succeeded yet. */
     private boolean producerInherited;
 
     AppendPipeline(
@@ -106,7 +108,7 @@ final class AppendPipeline {
         return inFlight.isEmpty() && waiting.isEmpty();
     }
 
-    /** Ends the session of an idle pipeline, and leaves its producer to a later writer. */
+    /** Closes the session of an idle pipeline, and makes its producer id available to a later writer. */
     void finish() {
         Session last = detach();
         if (last != null) {
@@ -267,11 +269,12 @@ final class AppendPipeline {
     }
 
     /**
-     * Handles the rejection of the oldest request. If it had a sequence number of ours, the requests behind it were
-     * rejected too, because of the gap, and are numbered again. Appends that shared the request are retried one by one.
+     * Handles the rejection of the oldest request in flight. If that request used the anonymous producer, the stream
+     * has also rejected the requests behind it, because their sequence numbers follow a gap. They are queued again and
+     * get new numbers. If several appends shared the rejected request, each is retried in a request of its own.
      *
-     * <p>A request in doubt is certainly not stored only if the stream has checked its sequence number. After any other
-     * rejection its outcome stays unknown, and the number is not used again.
+     * <p>A rejection proves that a request in doubt was not stored only if the stream has checked its sequence number.
+     * After any other rejection the outcome stays unknown, and the sequence number is not used again.
      */
     private void onRejected(StreamException failure) {
         Batch first = inFlight.remove();
@@ -280,7 +283,7 @@ final class AppendPipeline {
             return;
         }
         boolean unknown = inDoubt > 0 && !Redirects.restsOnWhatIsStored(failure);
-        // A stream forgets idle producers, and a restore can take back what an earlier writer stored.
+        // A stream forgets idle producers, and a metadata restore can remove the appends of the previous writer.
         boolean producerLost = first.sequence() > 0
                 && (failure instanceof StreamException.UnknownProducer
                         || (producerInherited && failure instanceof StreamException.SequenceGap));
@@ -354,7 +357,9 @@ final class AppendPipeline {
             this.requests = proxy.data().appendSession(this);
         }
 
-        /** The first request of a session names the stream, and the proxy that the client could not reach. */
+        /**
+         * Sends a request. The first request of a session also names the stream, and any proxy that was unreachable.
+         */
         void send(AppendRequest request) {
             requests.onNext(
                     first

@@ -26,20 +26,23 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the gRPC channels of one client, and owns them. Each new channel uses the certificates that the files hold
- * at that time, and gRPC verifies the proxy's host name.
+ * Creates the gRPC channels of one client, and owns them. Each new channel uses the certificates that are in the TLS
+ * files at that time, and gRPC verifies the proxy's host name.
  *
- * <p>Thread safety: {@link #open} belongs to the loop.
+ * <p>Thread safety: {@link #open} must be called on the client's loop.
  */
 final class ChannelSource {
     private static final int CONNECT_TIMEOUT_MILLIS = 3_200;
     private static final long KEEPALIVE_SECONDS = 10;
     private static final long IDLE_TIMEOUT_SECONDS = 60;
 
-    /** The window of each call. gRPC refills the connection's window on receipt, so a stalled reader blocks no other. */
+    /**
+     * The HTTP/2 flow-control window of each call. gRPC refills the connection's window as soon as data arrives, so a
+     * stalled reader does not block other calls.
+     */
     private static final int WINDOW_BYTES = 1 << 20;
 
-    /** A failure carries a message and details in its trailers. */
+    /** The size limit for trailers, in which a failed call carries its message and details. */
     private static final int TRAILER_BYTES_MAX = 1 << 20;
 
     private final ProxyClientLoop loop;
@@ -78,7 +81,7 @@ final class ChannelSource {
                 .offloadExecutor(blockingWork)
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-                // Also ends the handshake with a frozen process, whose kernel still accepts connections.
+                // Also times out the handshake with a frozen process, whose kernel still accepts connections.
                 .keepAliveWithoutCalls(true)
                 .idleTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .flowControlWindow(WINDOW_BYTES)

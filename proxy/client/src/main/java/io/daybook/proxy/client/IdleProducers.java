@@ -8,10 +8,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The anonymous producers of closed writers, for later writers of the same stream to continue. A stream remembers a
- * limited number of producers, which an application that opens a writer per request would otherwise use up.
+ * A pool of the anonymous producer ids of closed writers, which later writers of the same stream reuse. A stream
+ * remembers a limited number of producers, and an application that opens a writer per request would otherwise reach
+ * that limit.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the client's loop.
  */
 final class IdleProducers {
     private static final int PRODUCERS_MAX = 10_000;

@@ -18,12 +18,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One gRPC call to a proxy. It adds the token, and gives every failure the form that {@link Failures#from} decodes.
+ * One gRPC call to a proxy. It adds the bearer token, and converts transport failures to the form that
+ * {@link Failures#from} decodes.
  *
- * <p>If no proxy responded, the outcome is NOT_APPLIED only if the call was never assigned to an established
+ * <p>The outcome of a transport failure is NOT_APPLIED only if the call was never assigned to an established
  * connection. Otherwise it is UNKNOWN.
  *
- * <p>Thread safety: belongs to the loop. The listener is never called from inside a method of this class.
+ * <p>Thread safety: confined to the client's loop. The listener is never called from inside a method of this class.
  */
 final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     private static final String FAILURE_TRAILER = "daybook-failure-bin";
@@ -75,7 +76,7 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
                 headers);
     }
 
-    /** Names the proxy in the failures that another proxy might not have. */
+    /** Adds the proxy's address to the message of a failure that may be specific to this proxy. */
     private Status withAddress(Status status) {
         return switch (status.getCode()) {
             case UNAVAILABLE, RESOURCE_EXHAUSTED, UNAUTHENTICATED ->

@@ -72,7 +72,12 @@ public record ProxyClientConfig(
         this(tokenFile, tls, Duration.ofMinutes(1), DataSize.mebibytes(64), DataSize.kibibytes(128), Duration.ZERO);
     }
 
-    /** Reads the settings that apply to proxies from the section {@code client}, and records problems there. */
+    /**
+     * Reads the settings that apply to connections to proxies.
+     *
+     * @param client the section {@code client} of a configuration; invalid values are recorded there as problems
+     * @return the configuration
+     */
     public static ProxyClientConfig from(ConfigSection client) {
         ConfigSection proxy = client.section("proxy");
         ConfigSection stream = client.section("stream");
@@ -98,13 +103,17 @@ public record ProxyClientConfig(
         }
     }
 
-    /** A client that requires TLS never connects in plaintext: without files for proxies it uses those for bookies. */
+    /**
+     * Reads the TLS settings, and returns null for plaintext. If {@code client.tls.mode} is {@code required} and
+     * {@code client.proxy.tls} has no authorities, the files of {@code client.tls} are used, so that the client never
+     * falls back to plaintext.
+     */
     private static @Nullable TlsConfig tls(ConfigSection client) {
         ConfigSection section = client.section("proxy").section("tls");
         TlsConfig forProxies = TlsConfig.from(section);
         ConfigSection general = client.section("tls");
         if (forProxies.authorities() != null && general.text("mode", "off").equals(TlsMode.REQUIRED.toString())) {
-            // The requirement is met, so the general files may be incomplete.
+            // Connections to proxies use TLS, so the files in client.tls are not needed and may be incomplete.
             TlsConfig.from(general);
             return forProxies;
         }
@@ -120,9 +129,11 @@ public record ProxyClientConfig(
     }
 
     /**
-     * Parses settings that are given as text, such as {@code client.proxy.token-file}.
+     * Parses settings that are given as text.
      *
-     * @throws ConfigProblems if a key is unknown, a value is invalid, or a setting cannot be honoured through a proxy
+     * @param settings keys such as {@code client.proxy.token-file}, and their values
+     * @return the configuration
+     * @throws ConfigProblems if a key is unknown, a value is invalid, or a setting cannot be applied through a proxy
      * @throws IllegalArgumentException if a setting selects a cluster or a namespace
      */
     public static ProxyClientConfig of(Map<?, ?> settings) {
@@ -131,9 +142,9 @@ public record ProxyClientConfig(
 
     /**
      * Returns Armeria connections with this token and TLS, which the caller must close. Needs {@code armeria-grpc} on
-     * the class path, which the client does not bring.
+     * the class path, which is not a dependency of the client.
      *
-     * @deprecated the client does not use these connections; pass this configuration to {@code ProxyClient.connect}
+     * @deprecated the client does not use these connections; connect with {@code Daybook.connect}
      */
     @Deprecated
     public ProxyLinks links() {
@@ -170,37 +181,67 @@ public record ProxyClientConfig(
             linger = from.linger;
         }
 
-        /** Sets the file with the token that is sent with each request, or null to send none. */
+        /**
+         * Sets the file with the token that is sent with each request.
+         *
+         * @param tokenFile the file, or null to send no token
+         * @return this builder
+         */
         public Builder tokenFile(@Nullable Path tokenFile) {
             this.tokenFile = tokenFile;
             return this;
         }
 
-        /** Sets the certificates for connections to proxies, or null for plaintext. */
+        /**
+         * Sets the certificates for connections to proxies.
+         *
+         * @param tls the certificate files, or null for plaintext
+         * @return this builder
+         */
         public Builder tls(@Nullable TlsConfig tls) {
             this.tls = tls;
             return this;
         }
 
-        /** Sets how long an operation is retried while proxies are unreachable or overloaded. */
+        /**
+         * Sets how long an operation is retried while proxies are unreachable or overloaded.
+         *
+         * @param retryTimeout the timeout, up to 365 days
+         * @return this builder
+         */
         public Builder retryTimeout(Duration retryTimeout) {
             this.retryTimeout = Objects.requireNonNull(retryTimeout, "retryTimeout must not be null");
             return this;
         }
 
-        /** Sets how many bytes of appends one writer holds before it rejects more with Throttled. */
+        /**
+         * Sets the capacity of each writer's queue.
+         *
+         * @param queueSizeMax the total size of the appends that have no result yet
+         * @return this builder
+         */
         public Builder queueSizeMax(DataSize queueSizeMax) {
             this.queueSizeMax = Objects.requireNonNull(queueSizeMax, "queueSizeMax must not be null");
             return this;
         }
 
-        /** Sets the size up to which appends are combined into one request. */
+        /**
+         * Sets the size up to which appends are combined into one request.
+         *
+         * @param targetBatchSize the size
+         * @return this builder
+         */
         public Builder targetBatchSize(DataSize targetBatchSize) {
             this.targetBatchSize = Objects.requireNonNull(targetBatchSize, "targetBatchSize must not be null");
             return this;
         }
 
-        /** Sets the longest time that a partial batch waits while requests are in flight; zero waits for a response. */
+        /**
+         * Sets the longest time that a partial batch waits while requests are in flight.
+         *
+         * @param linger the time; with zero, the batch waits until a response arrives
+         * @return this builder
+         */
         public Builder linger(Duration linger) {
             this.linger = Objects.requireNonNull(linger, "linger must not be null");
             return this;

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The daemon thread of one client. It serves the sockets and runs all tasks, so that a request changes threads only
- * once. Waiting for a promise on it fails immediately, as on the loops of the direct client.
+ * The event loop of one proxy client. Its daemon thread serves the sockets and runs all tasks, so that a request
+ * changes threads only once. Waiting for a promise on this thread fails immediately, as on the loops of the direct
+ * client.
  *
  * <p>Thread safety: all methods may be called from any thread.
  */
@@ -33,7 +34,10 @@ final class ProxyClientLoop extends TaskLoop {
     private static final String NAME = "db-proxy-client";
     private static final long STOP_TIMEOUT_SECONDS = 5;
 
-    /** Rounds over the task queue between two polls of the sockets. Netty's default can starve them for a second. */
+    /**
+     * How often the task queue is drained between two polls of the sockets. With Netty's default, tasks can starve the
+     * sockets for a second.
+     */
     private static final int TASK_ROUNDS = 4;
 
     private final Runnable drain = this::drain;
@@ -42,7 +46,7 @@ final class ProxyClientLoop extends TaskLoop {
 
     ProxyClientLoop(Clock clock) {
         super(NAME, clock);
-        // Not a group of loops, whose shutdown would start a thread that keeps the JVM alive.
+        // An event loop group is not used, because its shutdown starts a non-daemon thread that keeps the JVM alive.
         events =
                 new SingleThreadIoEventLoop(
                         null, Threads.factory(NAME, FailureHandler.logging()), NioIoHandler.newFactory()) {
@@ -97,7 +101,7 @@ final class ProxyClientLoop extends TaskLoop {
     /**
      * Starts {@code operation} on the loop and returns its result, with failures unwrapped.
      *
-     * @param unwanted receives a value that arrives after the caller has cancelled
+     * @param discard releases a result that arrives after the caller has cancelled
      */
     <T extends @Nullable Object> Promise<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> unwanted) {
         return submit(result -> operation.get().whenComplete((value, failure) -> {
@@ -173,7 +177,8 @@ final class ProxyClientLoop extends TaskLoop {
     }
 
     /** Runs the queued tasks, closes the sockets and waits for the thread to end. Must not be called on the loop. */
-    @SuppressWarnings("FutureReturnValueIgnored") // the termination future is the same
+    // The returned future is the termination future, which is awaited below.
+    @SuppressWarnings("FutureReturnValueIgnored")
     void close() {
         events.shutdownGracefully(0, STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (!events.terminationFuture().awaitUninterruptibly(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * up to two minutes has passed, even if the proxy is back. Replacing the channel leaves all backoff to the callers, and
  * repeats the DNS lookup.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the client's loop.
  */
 final class ProxyConnection extends Channel {
     private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
@@ -125,7 +125,9 @@ final class ProxyConnection extends Channel {
         }
     }
 
-    /** Calls in flight continue on the retired channel, as during the graceful shutdown of a proxy. */
+    /**
+     * Stops using a channel for new calls. Calls in flight continue on it, as during the graceful shutdown of a proxy.
+     */
     private void retire(ManagedChannel current) {
         current.shutdown();
         channel = null;

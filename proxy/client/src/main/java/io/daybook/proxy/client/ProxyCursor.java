@@ -56,7 +56,9 @@ final class ProxyCursor implements StreamCursor {
     private Loop.@Nullable Timer tokenCheck;
     private long leaseEpoch = NO_EPOCH;
 
-    /** Commits and resets in the order of their calls. The first {@link #inFlight} have been sent. */
+    /**
+     * The pending moves (commits and resets) in the order of their calls. The first {@link #inFlight} have been sent.
+     */
     private final List<Promise<Void>> moves = new ArrayList<>();
 
     private int inFlight;
@@ -82,7 +84,7 @@ final class ProxyCursor implements StreamCursor {
         this.retries = new RetrySchedule(pool, () -> "hold cursor '%s' of stream %s".formatted(name, stream.name()));
     }
 
-    /** Takes the cursor, which may mean waiting for its holder. Must be called on the loop. */
+    /** Acquires the cursor, and waits if another consumer holds it. Must be called on the loop. */
     CompletableFuture<StreamCursor> open() {
         connect();
         return opened;
@@ -258,7 +260,7 @@ final class ProxyCursor implements StreamCursor {
         if (!opened.isDone()) {
             onOpenFailed(failed, reason, renamed);
         } else if (sent > 0 && reason instanceof StreamException.Invalid && leaseEpoch != NO_EPOCH) {
-            // The proxy ends the session when it rejects a move, but the cursor is still ours.
+            // The proxy closes the session when it rejects a move, but this client still holds the cursor.
             target = offset;
             removeMoves(moves.size()).forEach(move -> move.completeExceptionally(reason));
             connect();
@@ -281,7 +283,8 @@ final class ProxyCursor implements StreamCursor {
     }
 
     private void onOpenFailed(Session failed, StreamException reason, boolean renamed) {
-        // Waiting for the holder can outlast any number of tokens and proxies.
+        // The wait for the current holder has no time limit, so sessions that lasted long do not count as failed
+        // retries.
         if (loop.clock().nanos() - failed.startedNanos
                         >= pool.config().retryTimeout().toNanos()
                 && reason.outcome() == Outcome.UNKNOWN) {
@@ -310,7 +313,7 @@ final class ProxyCursor implements StreamCursor {
         }
     }
 
-    /** Ends the cursor: normally if {@code reason} is null. */
+    /** Stops holding the cursor. {@code reason} is null for a normal release. */
     private void end(@Nullable StreamException reason) {
         if (failure != null) {
             return;

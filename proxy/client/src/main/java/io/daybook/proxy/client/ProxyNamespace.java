@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
  * all state.
  */
 public final class ProxyNamespace implements Namespace {
-    /** The prefix of the addresses of proxies. */
+    /** The prefix of URIs that name proxies. */
     public static final String SCHEME = "daybook:";
 
     private static final Logger LOG = LoggerFactory.getLogger(ProxyNamespace.class);
@@ -81,7 +81,7 @@ public final class ProxyNamespace implements Namespace {
         this.closing = new Closing("a proxy client", List.of(this::closeHandles, pool::close));
     }
 
-    /** Connects in plaintext and without a token. See {@link #connect(String, ProxyClientConfig)}. */
+    /** Connects in plaintext and without a token. Applications use {@code Daybook.connectAsync}. */
     public static CompletableFuture<ProxyNamespace> connect(String uri) {
         return connect(uri, ProxyClientConfig.DEFAULT).thenApply(ProxyNamespace.class::cast);
     }
@@ -98,7 +98,7 @@ public final class ProxyNamespace implements Namespace {
         return new ProxyNamespace(new ProxyPool(addresses, config, SystemClock.INSTANCE)).probe();
     }
 
-    /** Reads the defaults, which needs no permission. */
+    /** Checks that a proxy responds, by reading the default stream configuration. That call needs no permission. */
     private CompletableFuture<Namespace> probe() {
         Promise<Namespace> connected = loop.call(
                 () -> RetriedCall.<Config>probe(
@@ -176,7 +176,7 @@ public final class ProxyNamespace implements Namespace {
         return new ProxyStream(this, found.getName(), calls(found));
     }
 
-    /** Resolves the name once, so that every retry of {@code operation} means the same stream. */
+    /** Resolves the name once, so that every retry of {@code operation} refers to the same stream. */
     private <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
         checkNotNull(name);
         return call(() -> lookUp(name, true).thenApply(this::handle).thenCompose(operation));
@@ -284,7 +284,7 @@ public final class ProxyNamespace implements Namespace {
         return withStream(name, stream -> stream.truncate(before));
     }
 
-    /** The options do not apply: the proxy that owns the stream seals it. */
+    /** Seals a stream. The options do not apply, because the proxy that owns the stream seals it. */
     @Override
     public CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
         Objects.requireNonNull(options, "options must not be null");
@@ -340,7 +340,7 @@ public final class ProxyNamespace implements Namespace {
                     return cursor.open();
                 }),
                 StreamCursor::close);
-        // A caller that gives up must not keep waiting for the holder, and then take the cursor.
+        // If the caller has cancelled, stop waiting for the holder, so that the cursor is not acquired later.
         opened.whenComplete((cursor, failure) -> {
             if (failure != null) {
                 created.thenAccept(ProxyCursor::close);
@@ -349,7 +349,10 @@ public final class ProxyNamespace implements Namespace {
         return opened;
     }
 
-    /** The mode does not apply: a proxy owns the stream, and accepts appends from any number of writers. */
+    /**
+     * Opens a writer. The mode in {@code options} does not apply: a proxy owns the stream, and accepts appends from any
+     * number of writers.
+     */
     @Override
     public CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options) {
         checkNotNull(name);

@@ -11,9 +11,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proxies that a client was given and those that they redirect it to, with the resources that all calls share.
+ * The connections of one client: to the proxies in its URI, and to those that it is redirected to. Also holds the loop,
+ * configuration and token that all calls share.
  *
- * <p>Thread safety: choosing a proxy belongs to the loop. The accessors may be called from any thread.
+ * <p>Thread safety: the methods that choose a proxy must be called on the loop. The accessors may be called from any
+ * thread.
  */
 final class ProxyPool {
     private final List<HostPort> addresses;
@@ -55,7 +57,7 @@ final class ProxyPool {
         return metrics;
     }
 
-    /** Returns how many proxies the client was given. */
+    /** Returns the number of proxies in the client's URI. */
     int size() {
         return addresses.size();
     }
@@ -72,7 +74,10 @@ final class ProxyPool {
         }
     }
 
-    /** Returns the proxy that {@code failure} names as the owner, unless its URL is {@code avoidedUrl}; else any. */
+    /**
+     * Returns the proxy that {@code failure} names as the stream's owner. Returns the preferred proxy if the failure
+     * names none, or names {@code avoidedUrl}.
+     */
     ProxyConnection ownerOrAny(StreamException failure, String avoidedUrl) {
         StreamOwner owner = Redirects.owner(failure);
         HostPort address = owner == null || owner.address().equals(avoidedUrl) ? null : parse(owner.address());

@@ -39,7 +39,7 @@ final class ProxyReader implements StreamReader {
     /** How many responses, of about 256 KiB each, are read ahead. */
     private static final int CHUNKS_AHEAD = 4;
 
-    /** A session that was open for this long has ended the previous outage, even if the stream was idle. */
+    /** A session that stays open this long resets the retry timeout, even if it has delivered no records. */
     private static final long STABLE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ProxyPool pool;
@@ -57,7 +57,7 @@ final class ProxyReader implements StreamReader {
     private @Nullable WaitingRead waiting;
     private Loop.@Nullable Timer waitTimer;
 
-    /** What the first read after the buffered chunks fails with. */
+    /** The failure that the first read after the buffered chunks will report. */
     private @Nullable StreamException failure;
 
     private boolean proxyDecodes;
@@ -66,7 +66,7 @@ final class ProxyReader implements StreamReader {
 
     private volatile long offset;
 
-    /** One response, of which {@code delivered} records have been delivered. */
+    /** A buffered read response. The application has received the first {@code delivered} of its records. */
     private record Chunk(Records records, long next, int bytes, int delivered) {}
 
     private record WaitingRead(int maxRecords, long maxBytes, Promise<Records> result) {}
@@ -134,7 +134,10 @@ final class ProxyReader implements StreamReader {
         deliver();
     }
 
-    /** Asks the proxy to decode from now on, so that it reports the damage or skips it as the options say. */
+    /**
+     * Handles a batch that the client cannot decode. The next session asks the proxy to decode, so that the proxy
+     * reports or skips the damaged records according to the reader's options.
+     */
     private void onUnreadableBatch(StreamException reason, ProxyConnection proxy) {
         if (proxyDecodes || options.stored()) {
             failure = reason;
@@ -223,7 +226,7 @@ final class ProxyReader implements StreamReader {
         }
     }
 
-    /** Consumes nothing if the caller has cancelled the read. */
+    /** Completes a read with records of {@code chunk}. Consumes nothing if the caller has cancelled the read. */
     private void deliver(Chunk chunk, WaitingRead read) {
         List<ReadRecord> all = chunk.records().records();
         int end = chunk.delivered();
@@ -319,7 +322,7 @@ final class ProxyReader implements StreamReader {
         @Override
         public void beforeStart(ClientCallStreamObserver<ReadRequest> started) {
             call = started;
-            // Each chunk of an earlier session requests another response when it is consumed.
+            // Chunks of an earlier session count towards the limit. Each requests another response when it is consumed.
             started.disableAutoRequestWithInitial(Math.max(0, CHUNKS_AHEAD - chunks.size()));
         }
 

@@ -14,17 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the settings of the direct client that a client of proxies cannot apply.
+ * Checks the settings of the direct client that the proxy client cannot apply.
  *
- * <p>A setting that asks for a guarantee about stored data is rejected, because only the proxy can give it. The others
- * tune connections to bookies, which this client does not have. They cannot change a result, so an application may keep
- * them, and gets a warning.
+ * <p>A setting that asks for a guarantee about stored data is rejected, because only the proxy can give that guarantee.
+ * The other settings tune connections to bookies, which the proxy client does not have. They cannot change a result, so
+ * they only cause a warning.
  */
 public final class ProxySettings {
     private static final Logger LOG = LoggerFactory.getLogger(ProxySettings.class);
     private static final Pattern SELECTS_STREAMS = Pattern.compile("(.*\\.)?(namespace|stream-root)|metadata\\.uri");
 
-    /** The rejected settings, with their default values, which ask for nothing. */
+    /** The settings that are rejected unless they have these default values. */
     static final Map<String, String> GUARANTEES = Map.of(
             "client.placement.domains-min", "2",
             "client.placement.policy", "random",
@@ -67,9 +67,10 @@ public final class ProxySettings {
     }
 
     /**
-     * Checks settings that were given for one connection to proxies, as opposed to those of a shared file.
+     * Checks settings that were given explicitly for a connection to proxies. Settings from a configuration file are
+     * not checked, because the file may also serve direct connections.
      *
-     * @throws ConfigProblems if one of them cannot be honoured through a proxy
+     * @throws ConfigProblems if a setting cannot be applied through a proxy
      */
     public static void checkApplicable(Map<String, String> settings) {
         ConfigTree tree = ConfigTree.of("client settings", settings);

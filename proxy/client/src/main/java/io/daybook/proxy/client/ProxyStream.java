@@ -20,9 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * A stream that is reached through proxies. Thread-safe.
+ * The handle for a stream that is reached through proxies. Thread-safe.
  *
- * @param name the name by which it was found
+ * @param name the name that the stream had when the handle was opened
  */
 record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) implements LogStream {
 

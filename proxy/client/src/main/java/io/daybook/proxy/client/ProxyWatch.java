@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies a listener when streams are created, renamed or deleted. It reconnects until it is closed; the first
- * response of each session makes up for missed notifications.
+ * Notifies a listener when streams are created, renamed or deleted. It reconnects until it is closed. Each new session
+ * starts with a notification, which covers any changes that were missed.
  *
- * <p>Thread safety: {@link #close} may be called from any thread. All state belongs to the loop.
+ * <p>Thread safety: {@link #close} may be called from any thread. All state is confined to the client's loop.
  */
 final class ProxyWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyWatch.class);

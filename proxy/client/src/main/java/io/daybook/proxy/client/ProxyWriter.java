@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 final class ProxyWriter implements StreamWriter {
-    /** What a queued record costs in addition to its content. */
+    /** The bytes that a record counts towards the queue limit, in addition to its content. */
     private static final long RECORD_OVERHEAD_BYTES = 16;
 
     private final ProxyClientLoop loop;
@@ -72,7 +72,7 @@ final class ProxyWriter implements StreamWriter {
     private volatile long committedTail;
     private volatile long assignedTail;
 
-    /** Completes when {@code appends} appends have a result. */
+    /** A pending flush, which completes when the first {@code appends} appends of this writer have a result. */
     private record Flush(long appends, CompletableFuture<Void> done) {}
 
     ProxyWriter(ProxyPool pool, IdleProducers idleProducers, StreamInfo info, boolean stopOnRefusal) {
@@ -340,7 +340,7 @@ final class ProxyWriter implements StreamWriter {
         }
     }
 
-    /** Completes whatever has waited for results or for space. */
+    /** Completes the flushes, {@code writable()} futures and close that are no longer blocked. */
     private void onProgress() {
         assignedTail = committedTail + pendingRecords;
         while (!flushes.isEmpty() && flushes.element().appends() <= finishedAppends) {
@@ -378,7 +378,7 @@ final class ProxyWriter implements StreamWriter {
         return epoch;
     }
 
-    /** Does not account for the appends of other writers since this one's last result. */
+    /** Returns the next offset, without the appends of other writers since this writer's last result. */
     @Override
     public long assignedTail() {
         return Math.max(assignedTail, committedTail);

@@ -18,12 +18,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of one read response. Batches that arrive as they are stored are verified here, because the proxy has not
- * decoded them.
+ * The content of one read response. A proxy usually forwards stored batches without decoding them, so they are verified
+ * here.
  *
- * @param records decoded, unless the reader's options request stored batches
- * @param next the offset after them
- * @param timestamp of the last record, or 0 if there is none
+ * @param records the decoded records, or the stored batches if the reader's options request those
+ * @param next the offset after the last record
+ * @param timestamp the timestamp of the last record, or 0 if there is none
  * @param failure why the batch at {@code next} cannot be read, or null
  */
 record ReceivedBatches(

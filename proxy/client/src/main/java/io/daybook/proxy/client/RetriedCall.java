@@ -11,12 +11,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request with a single response, sent until a proxy gives a final one. The request must be harmless as a duplicate.
+ * A unary gRPC request that is retried until a proxy gives a final response. The request must be idempotent.
  *
- * <p>While proxies are unavailable or overloaded, each is tried once immediately, and then with backoff until the retry
- * timeout. Attempts with an unknown outcome are limited, because the request itself may be what fails.
+ * <p>While proxies are unavailable or overloaded, each proxy is tried once immediately, and then with backoff until the
+ * retry timeout. The number of attempts with an unknown outcome is limited, because the request itself may be the cause
+ * of the failures.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the client's loop.
  */
 final class RetriedCall<T> {
     private static final int REDIRECTS_MAX = 4;
@@ -49,7 +50,10 @@ final class RetriedCall<T> {
         return send(pool, request, thrown -> false);
     }
 
-    /** Sends a request for a stream. {@code followsRename} tells whether a failure has given it a new stream name. */
+    /**
+     * Sends a request for a stream. {@code followsRename} returns true for a failure that reports a new name of the
+     * stream, after it has adopted that name for the retry.
+     */
     static <T> CompletableFuture<T> send(
             ProxyPool pool,
             BiConsumer<ProxyConnection, StreamObserver<T>> request,
@@ -122,7 +126,7 @@ final class RetriedCall<T> {
         }
     }
 
-    /** The last refusal does not make an earlier attempt with an unknown outcome certain. */
+    /** Fails the request. If any attempt had an unknown outcome, that failure is reported instead of the last one. */
     private void giveUp(StreamException failure) {
         result.completeExceptionally(doubt == null ? failure : doubt);
     }

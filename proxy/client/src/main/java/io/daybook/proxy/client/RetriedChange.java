@@ -12,10 +12,10 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 
 /**
- * One call that changes a stream and may be sent to several proxies. A proxy that did not respond can still apply the
- * request, at any later time, so every request must be harmless as a duplicate.
+ * A retried request that changes a stream. It remembers whether any attempt had an unknown outcome. A proxy that did
+ * not respond can still apply its copy of the request at any later time, so every request must be idempotent.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the client's loop.
  */
 final class RetriedChange<T> {
     /** No name has this version, so a proxy responds with the current one and changes nothing. */
@@ -27,13 +27,15 @@ final class RetriedChange<T> {
     private final Predicate<Throwable> followsRename;
     private boolean inDoubt;
 
-    /** Creates a change. {@code followsRename} tells whether a failure has given the request a new stream name. */
+    /** Creates a change. {@code followsRename} is as in {@link RetriedCall#send}. */
     RetriedChange(ProxyPool pool, Predicate<Throwable> followsRename) {
         this.pool = pool;
         this.followsRename = followsRename;
     }
 
-    /** Whether some attempt ended with an unknown outcome, so that a later one may have met its effect. */
+    /**
+     * Returns whether an attempt had an unknown outcome. If so, a later attempt may find the change already applied.
+     */
     boolean inDoubt() {
         return inDoubt;
     }
@@ -55,7 +57,10 @@ final class RetriedChange<T> {
                 followsRename);
     }
 
-    /** Sends a request that another request could undo, on the condition that the stream's name keeps its version. */
+    /**
+     * Sends a request as a compare-and-set on the version of the stream's name. Without that condition, a delayed
+     * duplicate could undo a later change.
+     */
     CompletableFuture<T> sendAtNameVersion(LongFunction<BiConsumer<ProxyConnection, StreamObserver<T>>> call) {
         return sendAgainOnConflict(
                 RetriedCall.send(pool, call.apply(UNKNOWN_VERSION), followsRename), call, CONFLICTS_MAX);

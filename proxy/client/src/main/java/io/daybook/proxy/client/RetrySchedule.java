@@ -10,9 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks one series of failures: when to retry, and when to give up. Logs one warning if the series lasts.
+ * Tracks a series of consecutive failures, and decides when to retry and when to give up. Logs one warning if the
+ * failures continue for five seconds.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the client's loop.
  */
 final class RetrySchedule {
     private static final Logger LOG = LoggerFactory.getLogger(RetrySchedule.class);
@@ -72,7 +73,7 @@ final class RetrySchedule {
         return pool.loop().schedule(BACKOFF.delay(failures, failure).toNanos(), retry);
     }
 
-    /** Ends the series. */
+    /** Starts a new series, usually after a success. */
     void reset() {
         failures = 0;
         warned = false;

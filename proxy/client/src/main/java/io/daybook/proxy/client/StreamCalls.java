@@ -41,9 +41,11 @@ import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The calls with a single response for one stream, which is addressed by its id and followed across renames.
+ * The unary gRPC calls for one stream. Requests carry the stream's id and its latest known name, and are retried with
+ * the new name if the stream was renamed.
  *
- * <p>Thread safety: calls belong to the loop. {@link #id} and {@link #name} may be called from any thread.
+ * <p>Thread safety: calls must be made on the client's loop. {@link #id} and {@link #name} may be called from any
+ * thread.
  */
 final class StreamCalls {
     private final ProxyPool pool;
@@ -75,8 +77,9 @@ final class StreamCalls {
     }
 
     /**
-     * Adopts a new name, and returns whether it differs from {@code requestedName}. Proxies of earlier releases report
-     * the current name with every NotFound, even if a cursor is what is missing.
+     * Adopts the name that {@code thrown} reports, and returns whether it differs from {@code requestedName}. The
+     * comparison is needed because proxies of earlier releases report the current name with every NotFound, even if the
+     * missing object is a cursor.
      */
     boolean followRename(Throwable thrown, String requestedName) {
         return followRename(thrown) && !name.equals(requestedName);
@@ -136,7 +139,7 @@ final class StreamCalls {
 
     CompletableFuture<StreamInfo> seal() {
         RetriedChange<Stream> change = new RetriedChange<>(pool, this::followRename);
-        // Describes first, because proxies of early releases ignore the id and would seal whatever has the name.
+        // Verify the id first, because proxies of early releases ignore it and would seal any stream with this name.
         return describe()
                 .thenCompose(
                         info -> change.send((proxy, response) -> proxy.admin().seal(request(name), response)))
@@ -189,7 +192,10 @@ final class StreamCalls {
         });
     }
 
-    /** A proxy only resolves a position that can move, so that a late duplicate cannot delete newer records. */
+    /**
+     * Truncates the stream. For a position that can move, such as the tail, the proxy only returns the offset, and a
+     * second request truncates there. A delayed duplicate therefore cannot delete newer records.
+     */
     CompletableFuture<StreamInfo> truncate(StartPosition before) {
         return truncateAtFixedPosition(before)
                 .exceptionallyCompose(
@@ -198,7 +204,9 @@ final class StreamCalls {
                                 : CompletableFuture.failedFuture(failure));
     }
 
-    /** Resolves a time without truncating. A proxy that predates {@code fixed_position_only} does truncate. */
+    /**
+     * Converts a time to an offset without truncating. A proxy that predates {@code fixed_position_only} does truncate.
+     */
     CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
         return truncateAtFixedPosition(
                         StartPosition.time(Instant.ofEpochMilli(beforeMillis)),

@@ -19,18 +19,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The appends of one writer that have not been sent, and the batching of them into requests. Requests get consecutive
- * sequence numbers of an anonymous producer, unless the application names its own.
+ * The queue of one writer's unsent appends, which it combines into requests. Unless the application names a producer,
+ * requests get consecutive sequence numbers of an anonymous producer with a random id.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the client's loop.
  */
 final class WaitingAppends {
-    /** The sequence number of a request whose producer is the application's. */
+    /** The {@link Batch#sequence} of a request for which the application has named a producer. */
     static final long NO_SEQUENCE = -1;
 
     private static final int BATCH_RECORDS_MAX = 10_000;
 
-    /** Smaller requests are cheap for the proxy to encode. */
+    /** The size from which the client encodes a request. Smaller requests are cheap for the proxy to encode. */
     private static final int ENCODED_BYTES_MIN = 1 << 10;
 
     private static final Entropy ENTROPY = new SecureEntropy();
@@ -51,7 +51,7 @@ final class WaitingAppends {
     }
 
     /**
-     * One call of the application.
+     * One append of the application.
      *
      * @param alone whether it must not share a request with other appends
      */
@@ -70,8 +70,8 @@ final class WaitingAppends {
     /**
      * A request, which is resent until it has a response.
      *
-     * @param sequence that of the anonymous producer, or {@link #NO_SEQUENCE}
-     * @param createdNanos when it was first sent
+     * @param sequence the sequence number of the anonymous producer, or {@link #NO_SEQUENCE}
+     * @param createdNanos when the request was first sent
      */
     record Batch(List<Append> parts, int records, long sequence, AppendRequest message, long createdNanos) {}
 
@@ -120,7 +120,10 @@ final class WaitingAppends {
         return new Batch(parts, records.size(), sequence, message, nowNanos);
     }
 
-    /** Encodes and compresses the records for the proxy. Records with txids depend on their predecessors. */
+    /**
+     * Encodes and compresses the records for the proxy. Records with txids are left as they are, because their encoding
+     * depends on the preceding records.
+     */
     private List<LogRecord> encode(List<LogRecord> records) {
         return records.stream().allMatch(record -> record.txid() == LogRecord.NO_TXID)
                 ? EncodedRecords.encode(records, codec)
@@ -143,7 +146,7 @@ final class WaitingAppends {
         }
     }
 
-    /** Continues at {@code sequence}. The stream must have no request with this number or a later one. */
+    /** Continues numbering at {@code sequence}. The stream must have no request with this number or a later one. */
     void rewindTo(long sequence) {
         nextSequence = sequence;
     }

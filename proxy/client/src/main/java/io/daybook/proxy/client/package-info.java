@@ -1,7 +1,7 @@
 /**
- * The stream API over gRPC, for applications that reach a cluster through its proxies.
+ * The implementation of the stream API over gRPC, for applications that reach a cluster through its proxies.
  *
- * <p>{@link io.daybook.proxy.client.ProxyNamespace} is the entry point. Each client has one loop, which serves its
+ * <p>Start reading at {@link io.daybook.proxy.client.ProxyNamespace}. Each client has one event loop, which serves its
  * connections and owns the state of all its writers, readers and cursors.
  */
 @NullMarked
