@@ -29,6 +29,7 @@ final class Committer {
     /** Completes when the next auto-commit is due. Cancelling it removes the timer, which refers to the client. */
     private @Nullable CompletableFuture<Boolean> autoCommitTimer;
 
+    private volatile boolean connectionClosing;
     private volatile @Nullable StreamException loss;
     private volatile @Nullable Failure unreported;
     private volatile @Nullable Throwable lastReported;
@@ -77,6 +78,22 @@ final class Committer {
                 timer.completeOnTimeout(true, Deadline.nanos(options.autoCommitInterval()), TimeUnit.NANOSECONDS);
             }
         }
+    }
+
+    /** Starts the pending auto-commit and stops reads, because the connection is about to be closed. */
+    void prepareClose() {
+        connectionClosing = true;
+        flush();
+    }
+
+    /** Returns why the cursor was lost, or null if it was not. */
+    @Nullable
+    StreamException loss() {
+        return loss;
+    }
+
+    boolean isConnectionClosing() {
+        return connectionClosing;
     }
 
     /** Starts the auto-commit that is pending, if there is one. */
@@ -129,19 +146,24 @@ final class Committer {
 
     /** Completes the pending commits and releases the cursor. Throws if a commit failed and was not reported. */
     void close() {
+        await(release());
+    }
+
+    /** Does the work of {@link #close} without blocking. */
+    CompletableFuture<Void> release() {
         flush();
-        try {
-            await(cursor.release());
-        } catch (StreamException.CursorFenced | StreamException.Deleted | StreamException.Closed notHeld) {
-            // There is nothing to release. A commit that was lost with the cursor is reported below.
-            throwUnreported();
-            return;
-        } catch (RuntimeException failure) {
-            if (!failure.equals(lastReported)) {
-                throw reported(failure);
+        return Waiting.unwrapped(cursor.release().handle((released, thrown) -> {
+            Throwable failure = thrown == null ? null : Futures.cause(thrown);
+            // A cursor that is no longer held needs no release. A commit that was lost with it is reported below.
+            boolean notHeld = failure instanceof StreamException.CursorFenced
+                    || failure instanceof StreamException.Deleted
+                    || failure instanceof StreamException.Closed;
+            if (failure != null && !notHeld && !failure.equals(lastReported)) {
+                throw reported(failure instanceof RuntimeException known ? known : new IllegalStateException(failure));
             }
-        }
-        throwUnreported();
+            throwUnreported();
+            return null;
+        }));
     }
 
     /**

@@ -1,5 +1,8 @@
 package io.daybook.namespace;
 
+import io.daybook.stream.PositionToken;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamId;
 import static io.daybook.namespace.Waiting.await;
 
 import io.daybook.stream.LogStream;
@@ -99,7 +102,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
             return;
         }
         // Without its cursor the reader must not return buffered records, which the next consumer also receives.
-        if (closed) {
+        if (closed || committer.isConnectionClosing()) {
             throw new StreamException.Closed(
                     StreamException.Outcome.NOT_APPLIED,
                     "the reader of stream '%s' was closed".formatted(stream.name()));
@@ -123,6 +126,17 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     /** Returns the offset after the last record that was returned. */
     public long offset() {
         return offset;
+    }
+
+    /** Returns the id of the stream. */
+    public StreamId stream() {
+        return reader.stream();
+    }
+
+    /** Returns the position of this reader as a token that can be stored and passed to {@link StartPosition#token}. */
+    public PositionToken position() {
+        PositionToken fetched = reader.position();
+        return fetched.offset() == offset ? fetched : new PositionToken(fetched.stream(), offset, 0, 0);
     }
 
     /** Returns an iterator that waits for new records at the tail. */
@@ -179,10 +193,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         return reader;
     }
 
-    void prepareClose() {
-        closed = true;
-        committer().flush();
-    }
+    
 
     /**
      * Closes the reader, waits for pending commits and releases the cursor. Auto-commit does not commit the last record

@@ -1,99 +1,266 @@
 package io.daybook.namespace;
 
-import static io.daybook.namespace.Waiting.await;
-
+import org.jspecify.annotations.Nullable;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
-import io.daybook.stream.LogStream;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
- * Appends to one stream, and waits until what it appends is stored. An append that storage could not take is tried once more, after a look whether it is in: so each record is stored
- * once, or the call fails. Safe from any thread; many at once share the way to the disks.
+ * A writer of one stream, with blocking and asynchronous appends. Records get consecutive offsets in the order of the
+ * calls. For high throughput, open an {@linkplain WriterOptions#ORDERED ordered} writer, call {@code appendAsync} for
+ * each record, and wait for the last future.
+ *
+ * <p><b>Outages.</b> If appends fail because bookies, ZooKeeper or proxies are unavailable, the writer reopens the
+ * stream, finds out which of them were stored, and sends the others once more. It never stores a record twice. If
+ * that fails too, or another process owns the stream by then, the appends fail with {@code Unavailable}. A writer that
+ * is not ordered then tries again at the next append.
+ *
+ * <p><b>Threads.</b> All methods are thread-safe. Concurrent appends are batched, so they share writes to the bookies.
  */
 public final class LogWriter implements AutoCloseable {
-    private final LogStream stream;
-    private final WriterOptions reopening;
-    private StreamWriter current; // guarded by this
-    private boolean closed; // guarded by this
+    private final StreamWriter writer;
+    private volatile @Nullable StreamException lastThrown;
 
-    LogWriter(LogStream stream, StreamWriter writer, WriterOptions options) {
-        this.stream = stream;
-        this.reopening = WriterOptions.DEFAULT.withStopOnRefusal(options.stopOnRefusal());
-        this.current = writer;
+    LogWriter(StreamWriter writer) {
+        this.writer = writer;
     }
 
-    /** Appends {@code text} as UTF-8; returns where it is. */
+    /**
+     * Appends one record, and waits until it is durable.
+     *
+     * @param text the value of the record, which is encoded as UTF-8
+     * @return the offset and timestamp of the record
+     * @throws StreamException if the append fails; its outcome says whether the record may have been stored
+     */
     public AppendResult append(String text) {
         return append(LogRecord.of(text));
     }
 
+    /**
+     * Appends one record, and waits until it is durable.
+     *
+     * @param value the value of the record, which is not copied
+     * @return the offset and timestamp of the record
+     * @throws StreamException if the append fails; its outcome says whether the record may have been stored
+     */
     public AppendResult append(byte[] value) {
         return append(LogRecord.of(value));
     }
 
+    /**
+     * Appends one record, and waits until it is durable.
+     *
+     * @param record the record
+     * @return the offset and timestamp of the record
+     * @throws StreamException if the append fails; its outcome says whether the record may have been stored
+     */
     public AppendResult append(LogRecord record) {
         return append(List.of(record), AppendOptions.DEFAULT);
     }
 
-    /** Appends all records or none. Waits for room where queues are full. */
+    /**
+     * Appends records atomically, and waits until they are durable. Either all records are stored, with consecutive
+     * offsets, or none is.
+     *
+     * @param records at least one record; together they must fit into {@link StreamConfig#batchSizeMax}
+     * @param options the conditions of the append, and its producer
+     * @return the offsets and timestamp of the records
+     * @throws StreamException if the append fails; its outcome says whether the records may have been stored
+     */
     public AppendResult append(List<LogRecord> records, AppendOptions options) {
-        for (boolean again = false; true; again = true) {
-            StreamWriter writer = async();
-            try {
-                return await(writer.append(records, options.withMayWait(true)));
-            } catch (StreamException.Unavailable failure) {
-                AppendAttempt attempt = failure.attempt();
-                if (failure.outcome() == Outcome.UNKNOWN && attempt == null) {
-                    throw failure;
-                }
-                StreamWriter next;
-                Optional<AppendResult> stored;
-                try {
-                    next = reopened(writer);
-                    stored = attempt == null ? Optional.empty() : await(next.resolve(attempt));
-                } catch (StreamException worse) {
-                    failure.addSuppressed(worse);
-                    throw failure;
-                }
-                if (stored.isPresent()) {
-                    return stored.get();
-                }
-                if (again) {
-                    throw failure;
-                }
+        return await(writer.append(records, options.withMayWait(true)));
+    }
+
+    /**
+     * Appends one record without waiting for the result. If the queue is full, an {@linkplain WriterOptions#withOrdered
+     * ordered} writer blocks until it has space, and any other writer fails the append with {@code Throttled}.
+     *
+     * @param text the value of the record, which is encoded as UTF-8
+     * @return a future that completes on an I/O thread when the record is durable, or fails with a {@link
+     *     StreamException}
+     */
+    public CompletableFuture<AppendResult> appendAsync(String text) {
+        return appendAsync(LogRecord.of(text));
+    }
+
+    /**
+     * Appends one record without waiting for the result. If the queue is full, an {@linkplain WriterOptions#withOrdered
+     * ordered} writer blocks until it has space, and any other writer fails the append with {@code Throttled}.
+     *
+     * @param value the value of the record, which is not copied
+     * @return a future that completes on an I/O thread when the record is durable, or fails with a {@link
+     *     StreamException}
+     */
+    public CompletableFuture<AppendResult> appendAsync(byte[] value) {
+        return appendAsync(LogRecord.of(value));
+    }
+
+    /**
+     * Appends one record without waiting for the result. If the queue is full, an {@linkplain WriterOptions#withOrdered
+     * ordered} writer blocks until it has space, and any other writer fails the append with {@code Throttled}.
+     *
+     * @param record the record
+     * @return a future that completes on an I/O thread when the record is durable, or fails with a {@link
+     *     StreamException}
+     */
+    public CompletableFuture<AppendResult> appendAsync(LogRecord record) {
+        return writer.append(record);
+    }
+
+    /**
+     * Appends records atomically without waiting for the result. If the queue is full, an {@linkplain
+     * WriterOptions#withOrdered ordered} writer blocks until it has space, and any other writer fails the append with
+     * {@code Throttled}.
+     *
+     * @param records at least one record; together they must fit into {@link StreamConfig#batchSizeMax}
+     * @param options the conditions of the append, and its producer
+     * @return a future that completes on an I/O thread when the records are durable, or fails with a {@link
+     *     StreamException}
+     */
+    public CompletableFuture<AppendResult> appendAsync(List<LogRecord> records, AppendOptions options) {
+        return writer.append(records, options);
+    }
+
+    /**
+     * Waits until all earlier appends have succeeded or failed. Their futures have the results.
+     *
+     * @throws StreamException if the writer has failed or was closed
+     */
+    public void flush() {
+        await(writer.flush());
+    }
+
+    /**
+     * Checks that this writer still owns the stream, and finds the exact tail. This takes one write to the bookies.
+     *
+     * @return the tail; every append that any writer had acknowledged before this call is below it
+     * @throws StreamException if the writer has failed or was closed
+     */
+    public long barrier() {
+        return await(writer.barrier());
+    }
+
+    /**
+     * Raises the fencing token of the stream. From then on, this writer and all later ones reject appends with a
+     * smaller {@linkplain AppendOptions#withFence token}.
+     *
+     * @param value the new token, such as the term of an elected leader; not negative
+     * @return the tail of the stream
+     * @throws StreamException {@code FenceRejected} if the stream has a larger token
+     */
+    public long fence(long value) {
+        return await(writer.fence(value));
+    }
+
+    /**
+     * Finds the sequence number of a producer's last stored append. A producer that restarts continues with the next
+     * number.
+     *
+     * @param producer the {@linkplain ProducerSequence#producer id} of the producer
+     * @return the sequence number, or −1 if the stream does not know the producer
+     * @throws StreamException if the writer has failed or was closed
+     */
+    public long lastSequence(long producer) {
+        return await(writer.lastSequence(producer));
+    }
+
+    /**
+     * Finds out whether an append that failed with an unknown outcome was stored.
+     *
+     * @param attempt the {@link StreamException#attempt} of the failure
+     * @return the offsets of the records, or an empty value if they are not stored and never will be
+     * @throws StreamException {@code OffsetTruncated} or {@code DataLost} if that part of the stream no longer exists
+     */
+    public Optional<AppendResult> resolve(AppendAttempt attempt) {
+        return await(writer.resolve(attempt));
+    }
+
+    /**
+     * Closes the current segment and starts a new one.
+     *
+     * @throws StreamException {@code Unsupported} through a proxy
+     */
+    public void roll() {
+        await(writer.roll());
+    }
+
+    /**
+     * Completes the earlier appends, seals the stream and closes this writer. No record can ever be appended to a
+     * sealed stream, and its readers stop after the last record.
+     *
+     * @throws StreamException if the writer has failed or was closed
+     */
+    public void seal() {
+        await(writer.seal());
+    }
+
+    /** Returns the id of the stream. */
+    public StreamId stream() {
+        return writer.stream();
+    }
+
+    /** Returns the ownership epoch of this writer. It increases when the writer reopens the stream. */
+    public long epoch() {
+        return writer.epoch();
+    }
+
+    /** Returns the offset that the next record will get if all pending appends succeed. */
+    public long assignedTail() {
+        return writer.assignedTail();
+    }
+
+    /** Returns the offset after the last record that this writer knows to be committed. */
+    public long committedTail() {
+        return writer.committedTail();
+    }
+
+    /** Returns the asynchronous form of this writer, which has the same guarantees. Closing either closes both. */
+    public StreamWriter async() {
+        return writer;
+    }
+
+    /**
+     * Stops the writer immediately. Appends in flight fail with the outcome {@code UNKNOWN}, and the next writer
+     * recovers the open segment.
+     */
+    public void abort() {
+        writer.abort();
+    }
+
+    /**
+     * Waits for the earlier appends and releases the stream, so that the next writer does not have to wait. The
+     * failure of a single append is reported only by its future.
+     *
+     * @throws StreamException if the writer has lost the stream or cannot close its segment
+     */
+    @Override
+    public void close() {
+        try {
+            Waiting.await(writer.close());
+        } catch (StreamException failure) {
+            // If close threw the same instance as an append, try-with-resources would fail to suppress it.
+            if (!failure.equals(lastThrown)) {
+                throw failure;
             }
         }
     }
 
-    /** A writer in the place of {@code failed}, which several threads may ask for at once. */
-    private synchronized StreamWriter reopened(StreamWriter failed) {
-        if (current == failed && !closed) {
-            current = await(stream.openWriter(reopening));
+    private <T> T await(CompletableFuture<T> result) {
+        try {
+            return Waiting.await(result);
+        } catch (StreamException failure) {
+            lastThrown = failure;
+            throw failure;
         }
-        return current;
-    }
-
-    /** The writer with futures behind this one; another one after an outage. */
-    public synchronized StreamWriter async() {
-        return current;
-    }
-
-    /** Gives the stream back, so that the next owner need not wait. */
-    @Override
-    public void close() {
-        StreamWriter last;
-        synchronized (this) {
-            closed = true;
-            last = current;
-        }
-        await(last.close());
     }
 }

@@ -1,6 +1,7 @@
 package io.daybook.namespace;
 
 import io.daybook.base.Internal;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
@@ -22,70 +23,362 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * A set of named streams. Each call resolves its name once, and sees every create, delete and rename that completed
- * before the call. A name can refer to another stream later; to apply several calls to the same stream, {@link #open}
- * it and use the {@link LogStream}.
+ * An asynchronous connection to a namespace, which is a set of named streams in a cluster. Get one from {@link
+ * Daybook#connectAsync} or {@link Daybook#namespace}. It has the same calls and guarantees as {@link Daybook}; in
+ * particular, its writers continue after an outage as described in {@link LogWriter}.
  *
- * <p><b>Threads.</b> Safe from any thread. Futures complete on a loop and fail with {@link StreamException}; names that break the rules of {@link
- * StreamName} fail with Invalid.
+ * <p>Each call resolves its name once, and sees every create, delete and rename that completed before the call. A name
+ * can refer to another stream later; to apply several calls to the same stream, use {@link #open}.
+ *
+ * <p><b>Threads.</b> All methods are thread-safe. Futures complete on an I/O thread, so their callbacks must not block.
+ *
+ * <p><b>Failures.</b> Futures fail with a {@link StreamException}. In addition to the failures that a method lists, it
+ * can fail with {@code Invalid} if a name is not a valid {@link StreamName}, with {@code Unavailable} during an outage,
+ * and with {@code Closed} after {@link #close}.
  *
  * <p><b>Not for implementation by applications.</b> Daybook provides the implementations, and later releases add
  * methods. Default methods keep existing implementations working, but may only report that an operation is unsupported.
  */
 public interface Namespace extends AutoCloseable {
 
-    /** Makes a stream. Fails with AlreadyExists. */
+    /**
+     * Creates a stream.
+     *
+     * @param name the name of the stream
+     * @param config the configuration of the stream
+     * @return a future with a handle for the new stream. It fails with {@code AlreadyExists} if the name is taken.
+     */
     CompletableFuture<LogStream> create(String name, StreamConfig config);
 
-    /** Makes a stream that is kept as the namespace's {@link #defaults} say. */
+    /**
+     * Creates a stream with the namespace's {@linkplain #defaults default configuration}.
+     *
+     * @param name the name of the stream
+     * @return a future with a handle for the new stream. It fails with {@code AlreadyExists} if the name is taken.
+     */
     default CompletableFuture<LogStream> create(String name) {
         return defaults().thenCompose(config -> create(name, config));
     }
 
-    /** How streams are kept that are made without a configuration. */
+    /**
+     * Creates a stream with the namespace's {@linkplain #defaults default configuration}, unless it exists.
+     *
+     * @param name the name of the stream
+     * @return a future with true if this call created the stream
+     */
+    default CompletableFuture<Boolean> createIfMissing(String name) {
+        return wasCreated(create(name));
+    }
+
+    /**
+     * Creates a stream unless it exists. The configuration of an existing stream is not changed.
+     *
+     * @param name the name of the stream
+     * @param config the configuration of a new stream
+     * @return a future with true if this call created the stream
+     */
+    default CompletableFuture<Boolean> createIfMissing(String name, StreamConfig config) {
+        return wasCreated(create(name, config));
+    }
+
+    /**
+     * Reads the default configuration of new streams in this namespace.
+     *
+     * @return a future with the configuration, which is {@link StreamConfig#DEFAULT} unless it was changed
+     */
     default CompletableFuture<StreamConfig> defaults() {
         return CompletableFuture.completedFuture(StreamConfig.DEFAULT);
     }
 
-    /** Keeps streams so that are made from now on without a configuration. */
+    /**
+     * Sets the default configuration of new streams in this namespace. Existing streams are not changed.
+     *
+     * @param next the configuration of streams that are created without one
+     * @return a future that completes when the defaults are stored
+     */
     default CompletableFuture<Void> setDefaults(StreamConfig next) {
-        return unsupported("change how new streams are kept");
+        return unsupported("set the default stream configuration");
     }
 
-    /** Finds a stream. Fails with NotFound. */
+    /**
+     * Looks up a stream, for applying several calls to the same stream even if its name is reused.
+     *
+     * @param name the name of the stream
+     * @return a future with a handle for the stream. It fails with {@code NotFound} if there is no such stream.
+     */
     CompletableFuture<LogStream> open(String name);
 
-    /** Names that start with {@code prefix}, sorted; an empty prefix lists all. */
+    /**
+     * Looks up a stream by its id.
+     *
+     * @param id the id of the stream
+     * @return a future with a handle with the current name of the stream. It fails with {@code Deleted} if there is no
+     *     such stream, or {@code Unsupported} through a proxy.
+     */
+    default CompletableFuture<LogStream> find(StreamId id) {
+        return unsupported("find a stream by its id");
+    }
+
+    /**
+     * Lists the names of streams.
+     *
+     * @param prefix the start of the names; the empty string matches all streams
+     * @return a future with the names in sorted order
+     */
     CompletableFuture<List<String>> list(String prefix);
 
     /**
-     * Lists the first {@code most} names that start with {@code prefix} and sort after {@code after}. An empty
-     * {@code after} starts at the first name.
+     * Lists one page of the names of streams.
+     *
+     * @param prefix the start of the names; the empty string matches all streams
+     * @param after the last name of the previous page, or the empty string for the first page
+     * @param most the maximum number of names, at least 1
+     * @return a future with the names in sorted order
      */
     default CompletableFuture<List<String>> list(String prefix, String after, int most) {
-        return list(prefix)
-                .thenApply(all -> all.stream()
-                        .filter(name -> name.compareTo(after) > 0)
-                        .limit(most)
-                        .toList());
-    }
-
-    /** Calls {@code changed} on a thread of the namespace soon after streams were made, renamed or deleted, and perhaps without that: list again. Ends when it is closed. */
-    default AutoCloseable watch(Runnable changed) {
-        throw new StreamException.Unsupported("this kind of namespace cannot be watched", null);
+        return list(prefix).thenApply(all -> all.stream().filter(name -> name.compareTo(after) > 0).limit(most).toList());
     }
 
     /**
-     * Returns the {@linkplain StreamOwner#address addresses} of the processes that have this namespace open; that of a
-     * proxy is its URL. Fails with Unsupported through a proxy.
+     * Lists the processes that are connected directly to this namespace.
+     *
+     * @return a future with their {@linkplain StreamOwner#address addresses}; a proxy's address is its URL. It fails
+     *     with {@code Unsupported} through a proxy.
      */
     default CompletableFuture<List<String>> processes() {
-        return unsupported("tell who uses it");
+        return unsupported("list its processes");
     }
 
-    /** Finds a stream by its id, under its current name. Fails with Deleted, and with Unsupported through a proxy. */
-    default CompletableFuture<LogStream> find(StreamId id) {
-        return unsupported("find streams by their identity");
+    /**
+     * Reads the configuration, owner, head, tail and segments of a stream.
+     *
+     * @param name the name of the stream
+     * @return a future with the description of the stream. It fails with {@code NotFound} if there is no such stream.
+     */
+    CompletableFuture<StreamInfo> describe(String name);
+
+    /**
+     * Deletes a stream and fences its writer. The name is free immediately, and a janitor frees the disk space later.
+     *
+     * @param name the name of the stream
+     * @return a future with the last description of the stream. It fails with {@code NotFound} if there is no such
+     *     stream.
+     */
+    CompletableFuture<StreamInfo> delete(String name);
+
+    /**
+     * Renames a stream. Open writers, readers and cursors are not affected.
+     *
+     * @param name the name of the stream
+     * @param next the new name
+     * @return a future that completes when the stream is renamed. It fails with {@code NotFound} if there is no such
+     *     stream, or {@code AlreadyExists} if the new name is taken.
+     */
+    default CompletableFuture<Void> rename(String name, String next) {
+        return unsupported("rename streams");
+    }
+
+    /**
+     * Changes the configuration of a stream. Retention and segment limits also apply to an open writer; other settings
+     * apply to writers that are opened later.
+     *
+     * @param name the name of the stream
+     * @param change computes the new configuration from the current one, such as {@code config ->
+     *     config.withCodec(Codec.ZSTD)}; it runs on an I/O thread, possibly more than once
+     * @return a future with the description after the change. It fails with {@code NotFound} if there is no such
+     *     stream.
+     */
+    default CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
+        return unsupported("configure streams");
+    }
+
+    /**
+     * Deletes the records before a position. They become unreadable immediately. A janitor frees their disk space
+     * later, in whole segments.
+     *
+     * @param name the name of the stream
+     * @param before the position of the first record to keep
+     * @return a future with the description after the truncation. It fails with {@code OffsetBeyondTail} if the
+     *     position is after the tail.
+     */
+    default CompletableFuture<StreamInfo> truncate(String name, StartPosition before) {
+        return unsupported("truncate streams");
+    }
+
+    /**
+     * Seals a stream, so that no record can ever be appended again. Waits up to 30 s for another owner to release it.
+     *
+     * @param name the name of the stream
+     * @return a future with the description of the sealed stream. It fails with {@code Owned} if another process keeps
+     *     the stream.
+     */
+    default CompletableFuture<StreamInfo> seal(String name) {
+        return seal(name, Waiting.WAIT_FOR_OWNER);
+    }
+
+    /**
+     * Acquires ownership of a stream and seals it, so that no record can ever be appended again.
+     *
+     * @param name the name of the stream
+     * @param options what to do if the stream has another owner
+     * @return a future with the description of the sealed stream. It fails with {@code Owned} if another process keeps
+     *     the stream.
+     */
+    default CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
+        return open(name).thenCompose(stream -> stream.seal(options));
+    }
+
+    /**
+     * Marks a segment whose bookies are permanently gone as lost, so that the stream can be written again. The records
+     * of the segment are lost. Its ledger is kept until the stream is truncated past it. If the segment is being
+     * written, the writer loses the stream.
+     *
+     * @param name the name of the stream
+     * @param sequence the {@linkplain StreamInfo.Segment#sequence sequence number} of the segment
+     * @return a future with the description after the change
+     */
+    default CompletableFuture<StreamInfo> forceClose(String name, long sequence) {
+        return unsupported("force-close segments");
+    }
+
+    /**
+     * Opens a writer that is not {@linkplain WriterOptions#withOrdered ordered}. Waits up to 30 s for another owner to
+     * release the stream. A namespace from a deprecated entry point does not wait.
+     *
+     * @param name the name of the stream
+     * @return a future with the writer. It fails with {@code NotFound}, {@code SealedStream}, or {@code Owned} if
+     *     another process keeps the stream.
+     */
+    default CompletableFuture<StreamWriter> openWriter(String name) {
+        return openWriter(name, WriterOptions.DEFAULT);
+    }
+
+    /**
+     * Acquires ownership of a stream and opens a writer.
+     *
+     * @param name the name of the stream
+     * @param options usually {@link WriterOptions#ORDERED}
+     * @return a future with the writer. It fails with {@code NotFound}, {@code SealedStream}, or {@code Owned} if
+     *     another process keeps the stream.
+     */
+    CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options);
+
+    /**
+     * Opens a reader at the oldest record of a stream.
+     *
+     * @param name the name of the stream
+     * @return a future with the reader. It fails with {@code NotFound} if there is no such stream.
+     */
+    default CompletableFuture<StreamReader> openReader(String name) {
+        return openReader(name, StartPosition.head());
+    }
+
+    /**
+     * Opens a reader at a position.
+     *
+     * @param name the name of the stream
+     * @param start the position of the first record to read
+     * @return a future with the reader. It fails with {@code NotFound}, or {@code OffsetTruncated} or {@code
+     *     OffsetBeyondTail} if the position is outside the stream.
+     */
+    CompletableFuture<StreamReader> openReader(String name, StartPosition start);
+
+    /**
+     * Opens a reader at a position, with options.
+     *
+     * @param name the name of the stream
+     * @param start the position of the first record to read
+     * @param options which missing records the reader skips
+     * @return a future with the reader. It fails with {@code NotFound}, or {@code OffsetTruncated} or {@code
+     *     OffsetBeyondTail} if the position is outside the stream.
+     */
+    default CompletableFuture<StreamReader> openReader(String name, StartPosition start, ReaderOptions options) {
+        return unsupported("skip missing records");
+    }
+
+    /**
+     * Acquires a cursor and opens a reader at its committed offset. A new cursor starts at the oldest record. If
+     * another consumer holds the cursor, waits until it is released or its lease expires.
+     *
+     * @param name the name of the stream
+     * @param cursor the name of the cursor
+     * @return a future with a reader that can commit its position. It fails with {@code NotFound}, or {@code
+     *     OffsetTruncated} if the records at the cursor were deleted.
+     */
+    default CompletableFuture<CursorReader> openReader(String name, String cursor) {
+        return openReader(name, cursor, ConsumerOptions.DEFAULT);
+    }
+
+    /**
+     * Acquires a cursor and opens a reader at its committed offset, with options for missing records.
+     *
+     * @param name the name of the stream
+     * @param cursor the name of the cursor
+     * @param options which missing records the reader skips
+     * @return a future with a reader that can commit its position. It fails with {@code NotFound}, or {@code
+     *     OffsetTruncated} if the records at the cursor were deleted and are not skipped.
+     */
+    default CompletableFuture<CursorReader> openReader(String name, String cursor, ReaderOptions options) {
+        return openReader(name, cursor, ConsumerOptions.DEFAULT.withReader(options));
+    }
+
+    /**
+     * Acquires a cursor and opens a reader at its committed offset, with options such as auto-commit.
+     *
+     * @param name the name of the stream
+     * @param cursor the name of the cursor
+     * @param options how the cursor is acquired and committed, and where a new cursor starts
+     * @return a future with a reader that can commit its position. It fails with {@code NotFound}, or {@code
+     *     OffsetTruncated} if the records at the cursor were deleted and are not skipped.
+     */
+    default CompletableFuture<CursorReader> openReader(String name, String cursor, ConsumerOptions options) {
+        return CursorReader.open(open(name), cursor, options);
+    }
+
+    /**
+     * Acquires a cursor without a reader, for committing arbitrary offsets or moving the cursor back. Creates the
+     * cursor if it does not exist, and waits while another consumer holds it.
+     *
+     * @param name the name of the stream
+     * @param cursor the name of the cursor
+     * @param options the lease, and whether to take the cursor from a live holder
+     * @return a future with the cursor. It fails with {@code NotFound} if there is no such stream.
+     */
+    default CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
+        return unsupported("open cursors");
+    }
+
+    /**
+     * Lists the cursors of a stream.
+     *
+     * @param name the name of the stream
+     * @return a future with the cursors, sorted by name. It fails with {@code NotFound} if there is no such stream.
+     */
+    default CompletableFuture<List<CursorInfo>> cursors(String name) {
+        return unsupported("list cursors");
+    }
+
+    /**
+     * Deletes a cursor. If a consumer holds it, that consumer fails with {@code Deleted}.
+     *
+     * @param name the name of the stream
+     * @param cursor the name of the cursor
+     * @return a future with true if the cursor existed. It fails with {@code NotFound} if there is no such stream.
+     */
+    default CompletableFuture<Boolean> deleteCursor(String name, String cursor) {
+        return unsupported("delete cursors");
+    }
+
+    /**
+     * Registers a listener for changes to the set of stream names. The listener is called on an I/O thread soon after
+     * streams are created, renamed or deleted, and sometimes without a change. It should list the streams again,
+     * asynchronously.
+     *
+     * @param changed the listener
+     * @return a handle that removes the listener when it is closed
+     */
+    default AutoCloseable watch(Runnable changed) {
+        throw new StreamException.Unsupported("this Namespace implementation cannot be watched", null);
     }
 
     /**
@@ -98,7 +391,7 @@ public interface Namespace extends AutoCloseable {
      */
     @Internal
     default LogStream stream(String name, StreamId id, OptionalLong nameVersion) {
-        throw new StreamException.Unsupported("this kind of namespace cannot serve a proxy", null);
+        throw new StreamException.Unsupported("this Namespace implementation cannot serve a proxy", null);
     }
 
     /**
@@ -111,91 +404,28 @@ public interface Namespace extends AutoCloseable {
         return unsupported("serve a proxy");
     }
 
-    /** The stream's record and its committed tail. Fails with NotFound. */
-    CompletableFuture<StreamInfo> describe(String name);
-
-    /**
-     * Takes the name away, ends the owner's rights and fences the segments that are still open. Completes with the stream as it was. Its ledgers keep
-     * their space until a janitor removes them: see docs/formats/stream-metadata.md. Fails with NotFound.
-     */
-    CompletableFuture<StreamInfo> delete(String name);
-
-    /** Gives a stream another name; whoever has it open notices nothing. Fails with NotFound, AlreadyExists. */
-    default CompletableFuture<Void> rename(String name, String next) {
-        return unsupported("rename streams");
-    }
-
-    /** Keeps a stream otherwise from now on, such as {@code config -> config.withRetention(Retention.of(Duration.ofDays(7)))}. A writer notices when it is opened. */
-    default CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
-        return unsupported("change how streams are kept");
-    }
-
-    /**
-     * Lets everything before {@code before} go: readers cannot see it any more, and its ledgers are deleted, segment by segment, when those who read now have had time to finish.
-     * Fails with OffsetBeyondTail, and changes nothing, if that has not been written yet.
-     */
-    default CompletableFuture<StreamInfo> truncate(String name, StartPosition before) {
-        return unsupported("truncate streams");
-    }
-
-    /** Ends a stream for good: {@link StreamWriter#seal}, as its new owner. Fails with Owned if a live process has it. */
-    default CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
-        return open(name).thenCompose(stream -> stream.seal(options));
-    }
-
-    /**
-     * Gives up segment {@code sequence} of a stream whose bookies are gone for good, so that the stream can be written again. Its offsets are lost; the ledger stays until the stream is truncated
-     * behind them. If it was being written, its owner loses the stream.
-     */
-    default CompletableFuture<StreamInfo> forceClose(String name, long sequence) {
-        return unsupported("give up segments");
-    }
-
-    /** Becomes the owner of a stream: {@link LogStream#openWriter}. */
-    CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options);
-
-    /** As the other, failing if a live process owns the stream. */
-    default CompletableFuture<StreamWriter> openWriter(String name) {
-        return openWriter(name, WriterOptions.DEFAULT);
-    }
-
-    /** Reads a stream: {@link LogStream#openReader}. */
-    CompletableFuture<StreamReader> openReader(String name, StartPosition start);
-
-    /** As the other, with a choice of what to do about records that are gone. */
-    default CompletableFuture<StreamReader> openReader(String name, StartPosition start, ReaderOptions options) {
-        return unsupported("skip what is gone");
-    }
-
-    /** Acquires a cursor of a stream: see {@link LogStream#openCursor}. */
-    default CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
-        return unsupported("keep cursors");
-    }
-
-    /** The stream's cursors, by their names. */
-    default CompletableFuture<List<CursorInfo>> cursors(String name) {
-        return unsupported("keep cursors");
-    }
-
-    /** Forgets a cursor; completes with whether there was one. */
-    default CompletableFuture<Boolean> deleteCursor(String name, String cursor) {
-        return unsupported("keep cursors");
-    }
-
-    /** What the writers and readers of this namespace count, and the clients below them. */
+    /** Returns the metrics of this connection; {@link Metrics#read} returns their current values. */
     default Metrics metrics() {
-        return new Metrics(); // one that counts nothing has no meters
+        return new Metrics();
     }
 
     /**
-     * Closes writers and readers, releases cursors, and waits for that for a limited time. It is idempotent, and may be
-     * called from a shutdown hook. On an I/O thread it returns immediately, and closing continues in the background.
+     * Closes the writers and readers, writes pending commits, releases the cursors and disconnects. It blocks for a
+     * limited time, is idempotent, and may be called from a shutdown hook. On an I/O thread it returns immediately, and
+     * closing continues in the background.
      */
     @Override
     void close();
 
-    private static <T> CompletableFuture<T> unsupported(String what) {
+    private static CompletableFuture<Boolean> wasCreated(CompletableFuture<LogStream> creation) {
+        return Waiting.unwrapped(creation.thenApply(stream -> true)
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.AlreadyExists
+                        ? CompletableFuture.completedFuture(false)
+                        : CompletableFuture.failedFuture(failure)));
+    }
+
+    private static <T> CompletableFuture<T> unsupported(String operation) {
         return CompletableFuture.failedFuture(
-                new StreamException.Unsupported("this kind of namespace cannot " + what, null));
+                new StreamException.Unsupported("this Namespace implementation cannot " + operation, null));
     }
 }

@@ -5,16 +5,21 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Options for opening a writer. Start from {@link #DEFAULT}, {@link #waiting} or {@link #takingOver}.
+ * The options of a writer. Most applications should use {@link #ORDERED}. To choose what happens if the stream has
+ * another owner, start from {@link #DEFAULT}, {@link #waiting} or {@link #takingOver} and add {@link #withOrdered}.
  *
  * @param mode what to do if another process owns the stream
- * @param waitMax how long mode WAIT waits before it fails with Owned
+ * @param waitMax how long {@link Mode#WAIT} waits before it fails with {@link StreamException.Owned}
  * @param stopOnRefusal see {@link #withStopOnRefusal}
+ * @param ordered see {@link #withOrdered}
  */
-public record WriterOptions(Mode mode, Duration waitMax, boolean stopOnRefusal) {
+public record WriterOptions(Mode mode, Duration waitMax, boolean stopOnRefusal, boolean ordered) {
 
-    /** Fails if a live process owns the stream. */
+    /** Options for a writer that is not ordered, and that fails to open if a live process owns the stream. */
     public static final WriterOptions DEFAULT = new WriterOptions(Mode.FAIL_IF_OWNED, Duration.ZERO);
+
+    /** Options for an {@linkplain #withOrdered ordered} writer that waits up to 30 s for another owner. */
+    public static final WriterOptions ORDERED = waiting(Duration.ofSeconds(30)).withOrdered(true);
 
     /** @hidden */
     @Internal
@@ -23,34 +28,71 @@ public record WriterOptions(Mode mode, Duration waitMax, boolean stopOnRefusal) 
         Objects.requireNonNull(waitMax, "the time to wait for another owner must not be null");
     }
 
-    /** Creates options for a writer that continues after it has refused an append. */
+    /**
+     * Creates options for a writer that is not ordered.
+     *
+     * @param mode what to do if another process owns the stream
+     * @param waitMax how long {@link Mode#WAIT} waits
+     */
     public WriterOptions(Mode mode, Duration waitMax) {
-        this(mode, waitMax, false);
+        this(mode, waitMax, false, false);
     }
 
-    /** Waits up to {@code waitMax} until the owner releases the stream or its session expires. */
+    /**
+     * Creates options for a writer that waits until the current owner releases the stream, or until the owner's
+     * ZooKeeper session expires.
+     *
+     * @param waitMax how long to wait before failing with {@link StreamException.Owned}
+     * @return the options
+     */
     public static WriterOptions waiting(Duration waitMax) {
         return new WriterOptions(Mode.WAIT, waitMax);
     }
 
-    /** Fences the current owner of the stream. */
+    /** Returns options for a writer that fences the current owner of the stream, instead of waiting for it. */
     public static WriterOptions takingOver() {
         return new WriterOptions(Mode.TAKE_OVER, Duration.ZERO);
     }
 
     /**
-     * Returns these options for a writer that does, or does not, stop at the first append that it refuses immediately
-     * because its queue is full or the records are too large or malformed. A stopped writer completes the earlier
-     * appends and fails all later ones with Closed, so a refusal leaves no hole in the stream.
+     * Turns the ordered mode on or off. An ordered writer differs in two ways:
+     *
+     * <ul>
+     *   <li><b>No holes.</b> After an append has failed for any reason, all later appends fail too. If an append
+     *       succeeds, all earlier appends have therefore succeeded. To continue after a failure, close the writer and
+     *       open another.
+     *   <li><b>Back-pressure.</b> While the writer's queue is full, an asynchronous append blocks the calling thread
+     *       instead of failing with {@link StreamException.Throttled}. An I/O thread is never blocked, so an append
+     *       in the callback of a future can still fail that way; wait for {@link StreamWriter#writable} there.
+     * </ul>
+     *
+     * @param next true for the ordered mode
+     * @return a copy of these options with that value
      */
-    public WriterOptions withStopOnRefusal(boolean next) {
-        return new WriterOptions(mode, waitMax, next);
+    public WriterOptions withOrdered(boolean next) {
+        return new WriterOptions(mode, waitMax, stopOnRefusal, next);
     }
 
-    /** What to do about a live owner. */
+    /**
+     * Sets whether the writer stops at the first append that it refuses without sending it, because its queue is full
+     * or the records are too large or malformed. A stopped writer completes the earlier appends and fails all later
+     * ones with {@link StreamException.Closed}. Unlike {@link #withOrdered}, which includes this behavior, this option
+     * never blocks the caller, and does not stop the writer when the condition of an append fails.
+     *
+     * @param next true to stop at the first refusal
+     * @return a copy of these options with that value
+     */
+    public WriterOptions withStopOnRefusal(boolean next) {
+        return new WriterOptions(mode, waitMax, next, ordered);
+    }
+
+    /** What opening a writer does if a live process owns the stream. It has no effect through a proxy. */
     public enum Mode {
+        /** Fail immediately with {@link StreamException.Owned}. */
         FAIL_IF_OWNED,
+        /** Wait up to {@link WriterOptions#waitMax} for the stream to become free. */
         WAIT,
+        /** Fence the owner, whose appends then fail with {@link StreamException.OwnershipLost}. */
         TAKE_OVER
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.testkit;
 
+import java.util.Map;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.bookie.embedded.EmbeddedBookies;
@@ -75,9 +76,7 @@ public final class TestCluster {
      * @return the connection
      */
     public Daybook connect(String namespace) {
-        return Daybook.of(Namespaces.connect(
-                        uri(), NamespaceConfig.DEFAULT.withNamespace(namespace).withAddress("test"))
-                .join());
+        return Daybook.connect(uri(), Map.of("client.namespace", namespace));
     }
 
     /** Returns the number of bookies, including those that are not running. */

@@ -16,6 +16,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.WriterOptions;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ class ProxyWriterTest {
     private final OneStream stream = new OneStream();
     private final ScriptedProxy proxy = new ScriptedProxy(stream);
     private final IdleProducers idleProducers = new IdleProducers();
-    private final ProxyWriter writer = new ProxyWriter(proxy.pool(), idleProducers, INFO, false);
+    private final ProxyWriter writer = new ProxyWriter(proxy.pool(), idleProducers, INFO, WriterOptions.DEFAULT);
 
     @AfterEach
     void close() {
@@ -210,7 +211,7 @@ class ProxyWriterTest {
     @Test
     void successiveWritersShareOneProducer() {
         for (int i = 0; i < 5; i++) {
-            ProxyWriter next = new ProxyWriter(proxy.pool(), idleProducers, INFO, false);
+            ProxyWriter next = new ProxyWriter(proxy.pool(), idleProducers, INFO, WriterOptions.DEFAULT);
             assertThat(next.append(LogRecord.of("a")).join().firstOffset()).isEqualTo(i);
             next.close().join();
         }
@@ -223,7 +224,7 @@ class ProxyWriterTest {
     void theProducerOfAnAbortedWriterIsNotReused() {
         append("a").join();
         writer.abort();
-        new ProxyWriter(proxy.pool(), idleProducers, INFO, false)
+        new ProxyWriter(proxy.pool(), idleProducers, INFO, WriterOptions.DEFAULT)
                 .append(LogRecord.of("b"))
                 .join();
 
@@ -235,7 +236,7 @@ class ProxyWriterTest {
         append("a").join();
         writer.close().join();
         stream.endings.add(new Ending(0, new StreamException.SequenceGap(0, "restored"), Duration.ZERO));
-        new ProxyWriter(proxy.pool(), idleProducers, INFO, false)
+        new ProxyWriter(proxy.pool(), idleProducers, INFO, WriterOptions.DEFAULT)
                 .append(LogRecord.of("b"))
                 .join();
 

@@ -37,7 +37,10 @@ enum ClientKind {
 
     /** Connects as an application does. The direct client then uses the default namespace. */
     Daybook connect(Map<String, String> settings) {
-        return Daybook.connect(
-                this == PROXY ? uriOf(PROXY_URL) : SharedCluster.uri().toString(), settings);
+        return Daybook.connect(uri(), settings);
+    }
+
+    String uri() {
+        return this == PROXY ? uriOf(PROXY_URL) : SharedCluster.uri().toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.contract;
 
+import io.daybook.namespace.CursorReader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
@@ -38,7 +39,7 @@ class ContractCoverageTest {
 
     /** Default methods that are complete, because they only call other methods. */
     private static final Set<String> INHERITED = Set.of(
-            "Namespace.openWriter(String)", "StreamReader.next()", "StreamReader.publisher()", "StreamCursor.close()");
+            "Namespace.createIfMissing(String)", "Namespace.createIfMissing(String, StreamConfig)", "Namespace.seal(String)", "Namespace.openReader(String)", "Namespace.openReader(String, String)", "Namespace.openReader(String, String, ReaderOptions)", "Namespace.openReader(String, String, ConsumerOptions)", "Namespace.openWriter(String)", "StreamReader.next()", "StreamReader.publisher()", "StreamCursor.close()");
 
     /** The manual must explain each of these. */
     private static final Set<String> UNSUPPORTED = Set.of("Namespace.find(StreamId)", "Namespace.processes()");
@@ -74,12 +75,29 @@ class ContractCoverageTest {
 
         assertThat(Stream.concat(
                                 IMPLEMENTATIONS.keySet().stream(),
-                                Stream.of(Daybook.class, LogWriter.class, LogReader.class))
+                                Stream.of(Daybook.class, LogWriter.class, LogReader.class, CursorReader.class))
                         .flatMap(ContractCoverageTest::apiMethods)
                         .map(ContractCoverageTest::signature)
                         .filter(method -> !called.contains(method)))
                 .as("API methods that no test of the contract calls")
                 .isEmpty();
+    }
+
+    @Test
+    void theBlockingAndAsynchronousFormsHaveTheSameCalls() {
+        assertThat(calls(Daybook.class)).containsExactlyInAnyOrderElementsOf(calls(Namespace.class));
+        assertThat(calls(LogWriter.class)).containsAll(calls(StreamWriter.class, "writable", "closed"));
+        assertThat(calls(LogReader.class)).containsAll(calls(CursorReader.class, "next", "release"));
+    }
+
+    /** Returns the signatures of a type's instance methods, without those that only convert to the other form. */
+    private static List<String> calls(Class<?> type, String... asynchronousOnly) {
+        return apiMethods(type)
+                .filter(method -> !Modifier.isStatic(method.getModifiers()))
+                .filter(method -> !Set.of("async", "namespace").contains(method.getName()))
+                .filter(method -> !Set.of(asynchronousOnly).contains(method.getName()))
+                .map(method -> signature(method).substring(type.getSimpleName().length()))
+                .toList();
     }
 
     @Test

@@ -183,7 +183,7 @@ class NamespaceContractTest extends ClientContract {
         assertThatNullPointerException().isThrownBy(() -> namespace.watch(null));
         assertThatNullPointerException().isThrownBy(() -> namespace.configure(name, null));
         assertThatNullPointerException().isThrownBy(() -> namespace.openWriter(name, null));
-        assertThatNullPointerException().isThrownBy(() -> namespace.openReader(name, null));
+        assertThatNullPointerException().isThrownBy(() -> namespace.openReader(name, (StartPosition) null));
         assertThatNullPointerException().isThrownBy(() -> namespace.openCursor(name, "c", null));
     }
 

@@ -1,5 +1,7 @@
 package io.daybook.stream.writer;
 
+import io.daybook.stream.OrderedMode;
+import io.daybook.stream.WriterOptions;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -49,6 +51,7 @@ final class BatchingWriter implements StreamWriter {
     private final RecordLimits limits;
     private final boolean ownTxids;
     private final boolean stopOnRefusal;
+    private final boolean ordered;
     private final long firstOffset; // of this ownership
     private final int inflightMin;
     private final Promise<Void> ended; // given to nobody: a caller may complete or cancel what is given out
@@ -62,14 +65,18 @@ final class BatchingWriter implements StreamWriter {
     private boolean sealing; // while closing
     private @Nullable Function<Outcome, StreamException> refusal; // of what is accepted from now on
 
+    /** In ordered mode, the failure of the first append whose conditions did not hold. */
+    private @Nullable StreamException firstRejection;
+
     private final AtomicLong assignedOffset; // written by the loop
     private volatile @Nullable Function<Outcome, StreamException> leaving; // close or abort was called
     private volatile @Nullable StreamException stoppedBy; // the first refusal, with stopOnRefusal
     private volatile @Nullable CompletableFuture<Void> told; // given out last by closed()
 
-    BatchingWriter(WriterEnvironment env, StreamMetadata record, TailState tail, boolean stopOnRefusal) {
+    BatchingWriter(WriterEnvironment env, StreamMetadata record, TailState tail, WriterOptions options) {
         this.env = env;
-        this.stopOnRefusal = stopOnRefusal;
+        this.ordered = options.ordered();
+        this.stopOnRefusal = options.stopOnRefusal() || ordered;
         this.loop = env.loop();
         this.queue = new RequestQueue(loop, env.settings().queueSizeMax().bytes(), env.queueBudget(), this::drain);
         this.batches = new BatchQueue(env, tail.fence());
@@ -317,10 +324,14 @@ final class BatchingWriter implements StreamWriter {
     private AppendRequest offer(AppendRequest request) {
         StreamException first = stoppedBy;
         if (first != null && request.count > 0) {
-            request.completeExceptionally(new StreamException.Closed(
-                    Outcome.NOT_APPLIED,
-                    "cannot append to stream %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append on a new writer"
-                            .formatted(env.name(), first.getMessage())));
+            request.completeExceptionally(OrderedMode.stopped(env.name(), first));
+            return request;
+        }
+        boolean admitted;
+        try {
+            admitted = ordered && request.count > 0 && awaitSpace();
+        } catch (StreamException.Interrupted interrupted) {
+            request.completeExceptionally(noteRefusal(interrupted));
             return request;
         }
         Function<Outcome, StreamException> why = leaving;
@@ -328,7 +339,7 @@ final class BatchingWriter implements StreamWriter {
             request.refusal = why.apply(Outcome.NOT_APPLIED);
         }
         try {
-            if (!queue.offer(request)) {
+            if (!queue.offer(request, admitted)) {
                 request.completeExceptionally(noteRefusal(new StreamException.Throttled(
                         "an append to stream %s was refused: the queue is full (%s per writer, a quarter of the heap for all writers); wait for writable() before each append"
                                 .formatted(env.name(), env.settings().queueSizeMax()))));
@@ -339,6 +350,11 @@ final class BatchingWriter implements StreamWriter {
             }
         }
         return request;
+    }
+
+    /** Blocks until the queue has free space, if the calling thread may block. Returns whether there is space. */
+    private boolean awaitSpace() {
+        return queue.roomy() || (!loop.inLoop() && OrderedMode.awaitSpace(queue.writable()));
     }
 
     /** Has the loop run {@code task}; false if the loop has ended, and with it this writer. */
@@ -396,7 +412,7 @@ final class BatchingWriter implements StreamWriter {
 
     private void place(AppendRequest request, @Nullable Function<Outcome, StreamException> why) {
         if (request.refusal == null) {
-            request.refusal = why != null ? why.apply(Outcome.NOT_APPLIED) : violated(request);
+            request.refusal = why != null ? why.apply(Outcome.NOT_APPLIED) : checkInOrder(request);
         }
         if (request.stores()) {
             assign(request);
@@ -420,6 +436,18 @@ final class BatchingWriter implements StreamWriter {
                 chain.start();
             }
         }
+    }
+
+    /** Checks the conditions of a request. In ordered mode, also rejects every append after a rejected one. */
+    private @Nullable StreamException checkInOrder(AppendRequest request) {
+        if (!ordered || request.count == 0) {
+            return violated(request);
+        }
+        if (firstRejection != null) {
+            return OrderedMode.stopped(env.name(), firstRejection);
+        }
+        firstRejection = violated(request);
+        return firstRejection;
     }
 
     /** Why the request may not follow those before it, or null. */

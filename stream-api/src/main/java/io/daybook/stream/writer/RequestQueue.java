@@ -36,8 +36,8 @@ final class RequestQueue {
     }
 
     /** Hands a request over; false if there is no room for it. Throws RejectedExecutionException once the loop has ended; {@link #take} has it then. */
-    boolean offer(AppendRequest request) {
-        if (!reserve(request)) {
+    boolean offer(AppendRequest request, boolean force) {
+        if (!reserve(request, force)) {
             return false;
         }
         if (arrived.put(request)) {
@@ -127,17 +127,23 @@ final class RequestQueue {
         }
     }
 
-    private boolean roomy() {
+    boolean roomy() {
         long now = bytes.get();
         return now <= bytesMax / 2 && budget.allowsMore(now);
     }
 
-    private boolean reserve(AppendRequest request) {
+    private boolean reserve(AppendRequest request, boolean force) {
         int size = request.size;
         if (waitingBytes.get() == 0 && tryAdd(bytes, size)) { // nobody may be overtaken
             return true;
         }
-        if (!request.options.mayWait() && size > 0 || !tryAdd(waitingBytes, size)) {
+        if (force && waitingBytes.get() == 0) {
+            add(bytes, size);
+            return true;
+        }
+        if (force) {
+            add(waitingBytes, size);
+        } else if (!request.options.mayWait() && size > 0 || !tryAdd(waitingBytes, size)) {
             return false;
         }
         request.firstOffset = AppendRequest.WAITS_FOR_ROOM;

@@ -132,7 +132,7 @@ public final class StreamWriters {
                         meters);
                 warnOfClock(acquired);
                 BatchingWriter writer = new BatchingWriter(
-                        env, acquired.record(), acquired.tail().state(), options.stopOnRefusal());
+                        env, acquired.record(), acquired.tail().state(), options);
                 loop.onFailure(writer::onBroken);
                 writers.put(stream, writer);
                 writer.closed().whenComplete((done, lost) -> {

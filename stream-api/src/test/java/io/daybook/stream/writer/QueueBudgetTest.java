@@ -20,15 +20,15 @@ class QueueBudgetTest {
     @Test
     void aFullBudgetLeavesEachWriterALittle() {
         int taken = 0;
-        while (full.offer(request(AppendOptions.DEFAULT))) {
+        while (full.offer(request(AppendOptions.DEFAULT), false)) {
             taken++;
         }
         assertThat(taken).isBetween(4, 6);
         assertThat(full.writable()).isNotDone();
 
         assertThat(other.writable()).isCompleted();
-        assertThat(other.offer(request(AppendOptions.DEFAULT))).isTrue();
-        assertThat(other.offer(request(AppendOptions.DEFAULT))).isFalse();
+        assertThat(other.offer(request(AppendOptions.DEFAULT), false)).isTrue();
+        assertThat(other.offer(request(AppendOptions.DEFAULT), false)).isFalse();
 
         var writable = full.writable();
         world.runUntilIdle();
@@ -36,14 +36,14 @@ class QueueBudgetTest {
             assertThat(writable.isDone()).isEqualTo(i > 1);
             loop.enter(() -> full.release(MIB));
         }
-        assertThat(other.offer(request(AppendOptions.DEFAULT))).isTrue();
+        assertThat(other.offer(request(AppendOptions.DEFAULT), false)).isTrue();
     }
 
     @Test
     void whatWaitsForRoomCountsAsWell() {
         AppendOptions patient = AppendOptions.DEFAULT.withMayWait(true);
         int taken = 0;
-        while (full.offer(request(patient))) {
+        while (full.offer(request(patient), false)) {
             taken++;
         }
         assertThat(taken).isBetween(5, 8);

@@ -1,5 +1,6 @@
 package io.daybook.proxy.client;
 
+import io.daybook.stream.OrderedMode;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.client.WaitingAppends.Append;
 import io.daybook.proxy.client.WaitingAppends.Batch;
@@ -57,6 +58,7 @@ final class AppendPipeline {
     private final ProxyPool pool;
     private final StreamCalls stream;
     private final IdleProducers idleProducers;
+    private final boolean ordered;
     private final Listener listener;
     private final WaitingAppends waiting;
     private final RetrySchedule retries;
@@ -72,11 +74,15 @@ final class AppendPipeline {
     private String avoidedUrl = "";
     private boolean started;
 
+    /** In ordered mode, the failure of the first append that failed. Nothing is sent after it. */
+    private @Nullable StreamException firstFailure;
+
     /** Whether the producer id was taken over from a closed writer, and no request of this writer has succeeded yet. */
     private boolean producerInherited;
 
     AppendPipeline(
-            ProxyPool pool, StreamCalls stream, StreamConfig config, IdleProducers idleProducers, Listener listener) {
+            ProxyPool pool, StreamCalls stream, StreamConfig config, IdleProducers idleProducers, boolean ordered, Listener listener) {
+        this.ordered = ordered;
         this.pool = pool;
         this.stream = stream;
         this.idleProducers = idleProducers;
@@ -86,6 +92,11 @@ final class AppendPipeline {
     }
 
     void add(Append append) {
+        if (firstFailure != null) {
+            fail(append, OrderedMode.stopped(stream.name(), firstFailure));
+            listener.onProgress();
+            return;
+        }
         if (!started) {
             started = true;
             ProducerSequence idle = idleProducers.take(stream.id());
@@ -127,7 +138,7 @@ final class AppendPipeline {
             last.requests.onError(Status.CANCELLED.asRuntimeException());
         }
         failInFlight(sentFailure);
-        waiting.removeAll().forEach(append -> listener.onFailed(append, unsentFailure));
+        waiting.removeAll().forEach(append -> fail(append, unsentFailure));
     }
 
     private @Nullable Session detach() {
@@ -150,6 +161,10 @@ final class AppendPipeline {
             return;
         }
         while (inFlight.size() < IN_FLIGHT_MAX && !waiting.isEmpty()) {
+            // The stream stores a request after a rejected one, unless their sequence numbers are consecutive.
+            if (ordered && !inFlight.isEmpty() && !waiting.nextIsNumberedAfter(inFlight.getLast())) {
+                return;
+            }
             if (inFlight.size() >= IN_FLIGHT_MIN && !waiting.fillsBatch() && !sendPartialBatch) {
                 startLinger();
                 return;
@@ -231,6 +246,7 @@ final class AppendPipeline {
         } else if (failure.outcome() == Outcome.NOT_APPLIED && !inFlight.isEmpty() && !endsStream(failure)) {
             resetRetries();
             onRejected(failure);
+            stopAfterFailure();
             if (!isIdle()) {
                 connect(proxy);
             }
@@ -294,7 +310,7 @@ final class AppendPipeline {
         } else if (producerLost) {
             again.addAll(first.parts());
         } else if (first.parts().size() == 1) {
-            listener.onFailed(first.parts().get(0), failure);
+            fail(first.parts().get(0), failure);
         } else {
             first.parts().forEach(part -> again.add(part.isolated()));
         }
@@ -320,7 +336,22 @@ final class AppendPipeline {
         startNewProducer();
         StreamException unsent = new StreamException.Unavailable(
                 Outcome.NOT_APPLIED, "the append was not sent: " + failure.getMessage(), failure);
-        waiting.removeAll().forEach(append -> listener.onFailed(append, unsent));
+        waiting.removeAll().forEach(append -> fail(append, unsent));
+    }
+
+    private void fail(Append append, StreamException failure) {
+        if (ordered && firstFailure == null) {
+            firstFailure = failure;
+        }
+        listener.onFailed(append, failure);
+    }
+
+    /** In ordered mode, fails the appends behind a failed one instead of sending them again. */
+    private void stopAfterFailure() {
+        if (firstFailure != null) {
+            StreamException stopped = OrderedMode.stopped(stream.name(), firstFailure);
+            abort(stopped, stopped);
+        }
     }
 
     private void startNewProducer() {
@@ -333,7 +364,7 @@ final class AppendPipeline {
             failInDoubt(failure);
         }
         inDoubt = 0;
-        inFlight.forEach(batch -> batch.parts().forEach(part -> listener.onFailed(part, failure)));
+        inFlight.forEach(batch -> batch.parts().forEach(part -> fail(part, failure)));
         inFlight.clear();
     }
 
@@ -343,7 +374,7 @@ final class AppendPipeline {
                 "the append may have been stored, and its retry failed: " + failure.getMessage(),
                 failure);
         for (; inDoubt > 0; inDoubt--) {
-            inFlight.remove().parts().forEach(part -> listener.onFailed(part, unknown));
+            inFlight.remove().parts().forEach(part -> fail(part, unknown));
         }
     }
 

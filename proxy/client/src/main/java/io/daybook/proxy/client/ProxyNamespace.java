@@ -370,7 +370,7 @@ public final class ProxyNamespace implements Namespace {
             throw new StreamException.SealedStream(
                     "stream %s is sealed at offset %d".formatted(info.name(), info.tail()));
         }
-        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info, options.stopOnRefusal());
+        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info, options);
         writers.add(writer);
         writer.closed().whenComplete((ended, failure) -> writers.remove(writer));
         return writer;

@@ -1,5 +1,7 @@
 package io.daybook.proxy.client;
 
+import io.daybook.stream.OrderedMode;
+import io.daybook.stream.WriterOptions;
 import io.daybook.base.exec.Promise;
 import io.daybook.proxy.client.WaitingAppends.Append;
 import io.daybook.stream.AppendAttempt;
@@ -43,6 +45,7 @@ final class ProxyWriter implements StreamWriter {
     private final long epoch;
     private final long queueBytesMax;
     private final boolean stopOnRefusal;
+    private final boolean ordered;
     private final AppendPipeline pipeline;
     private final Promise<Void> ended;
 
@@ -75,15 +78,16 @@ final class ProxyWriter implements StreamWriter {
     /** A pending flush, which completes when the first {@code appends} appends of this writer have a result. */
     private record Flush(long appends, CompletableFuture<Void> done) {}
 
-    ProxyWriter(ProxyPool pool, IdleProducers idleProducers, StreamInfo info, boolean stopOnRefusal) {
-        this.stopOnRefusal = stopOnRefusal;
+    ProxyWriter(ProxyPool pool, IdleProducers idleProducers, StreamInfo info, WriterOptions options) {
+        this.ordered = options.ordered();
+        this.stopOnRefusal = options.stopOnRefusal() || ordered;
         this.loop = pool.loop();
         this.metrics = pool.metrics();
         this.stream = new StreamCalls(pool, info.id(), info.name());
         this.config = info.config();
         this.epoch = info.epoch();
         this.queueBytesMax = pool.config().queueSizeMax().bytes();
-        this.pipeline = new AppendPipeline(pool, stream, config, idleProducers, new Results());
+        this.pipeline = new AppendPipeline(pool, stream, config, idleProducers, ordered, new Results());
         this.ended = loop.promise();
         this.committedTail = info.tail();
         this.assignedTail = info.tail();
@@ -100,15 +104,13 @@ final class ProxyWriter implements StreamWriter {
         List<LogRecord> copy = List.copyOf(records);
         StreamException earlier = stoppedBy;
         if (earlier != null) {
-            return CompletableFuture.failedFuture(new StreamException.Closed(
-                    Outcome.NOT_APPLIED,
-                    "cannot append to stream %s: the writer has stopped because an earlier append was refused (%s); close it, and resume with that append on a new writer"
-                            .formatted(stream.name(), earlier.getMessage())));
+            return CompletableFuture.failedFuture(OrderedMode.stopped(stream.name(), earlier));
         }
         long bytes;
         try {
             bytes = validate(copy);
-            reserve(bytes, options.mayWait());
+            boolean admitted = ordered && (hasSpace() || OrderedMode.awaitSpace(writable()));
+            reserve(bytes, admitted || options.mayWait());
         } catch (StreamException rejected) {
             if (stopOnRefusal) {
                 stoppedBy = rejected;
@@ -162,9 +164,9 @@ final class ProxyWriter implements StreamWriter {
         return queued;
     }
 
-    private void reserve(long bytes, boolean mayWait) {
+    private void reserve(long bytes, boolean force) {
         long before = queuedBytes.getAndAdd(bytes);
-        if (!mayWait && before > 0 && before + bytes > queueBytesMax && !ended.isDone()) {
+        if (!force && before > 0 && before + bytes > queueBytesMax && !ended.isDone()) {
             queuedBytes.addAndGet(-bytes);
             throw new StreamException.Throttled(
                     "the queue of the writer of stream %s is full, with %d bytes; await writable() before the next append"

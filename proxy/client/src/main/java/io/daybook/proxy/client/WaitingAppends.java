@@ -1,5 +1,6 @@
 package io.daybook.proxy.client;
 
+import java.util.Objects;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.SecureEntropy;
@@ -87,6 +88,12 @@ final class WaitingAppends {
     /** Returns whether waiting for more appends would not make the next request larger. */
     boolean fillsBatch() {
         return bytes >= batchBytesMax;
+    }
+
+    /** Returns whether the next request will have the producer of {@code previous}, and the next sequence number. */
+    boolean nextIsNumberedAfter(Batch previous) {
+        ProducerSequence last = previous.parts().get(0).options().producer();
+        return Objects.equals(appends.element().options().producer(), last == null ? null : last.next());
     }
 
     /** Removes the oldest append and those that can share its request. */

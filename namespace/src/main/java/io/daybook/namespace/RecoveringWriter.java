@@ -1,0 +1,597 @@
+package io.daybook.namespace;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.LoopFuture;
+import io.daybook.stream.AppendAttempt;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.OrderedMode;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import io.daybook.stream.record.EncodedRecords;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A writer that continues after an outage. It passes requests to a direct or proxy writer, the <em>delegate</em>. If
+ * the delegate fails a request with Unavailable, this class opens a new delegate, finds out which of the failed appends
+ * were stored, and sends the others once more, in their original order.
+ *
+ * <pre>
+ * ACTIVE     requests go straight to the delegate             → RECOVERING when one fails with Unavailable
+ * RECOVERING collects the results of the requests in flight,  → RESENDING
+ *            reopens the stream and resolves unknown outcomes
+ * RESENDING  sends the backlog as the delegate has space      → ACTIVE, or RECOVERING after another failure
+ * </pre>
+ *
+ * <p>Thread safety: the mutable fields are guarded by this. The lock is never held during a call of the delegate, which
+ * can block in ordered mode, or while a future is completed.
+ */
+final class RecoveringWriter implements StreamWriter {
+    private static final int SENDS_MAX = 2;
+    private static final long BACKLOG_BYTES_MAX = 64 << 20;
+
+    /** The bytes that a record counts towards the backlog limit, in addition to its content. */
+    private static final long RECORD_OVERHEAD_BYTES = 128;
+
+    private enum State {
+        ACTIVE,
+        RECOVERING,
+        RESENDING
+    }
+
+    private final LogStream stream;
+    private final WriterOptions options;
+    private final CompletableFuture<Void> ended = new LoopFuture<>();
+
+    private volatile StreamWriter delegate;
+    private volatile State state = State.ACTIVE;
+    private long nextNumber;
+
+    /** The requests that the delegate has not completed, plus one while the backlog is being sent. */
+    private int inFlight;
+
+    /** The requests whose results arrived during RECOVERING, and are withheld until the stream has been reopened. */
+    private final List<Request<?>> withheld = new ArrayList<>();
+
+    /** The requests to send to the next delegate, oldest first. */
+    private final ArrayDeque<Request<?>> backlog = new ArrayDeque<>();
+
+    private long backlogBytes;
+
+    /** Completes when the state is ACTIVE again. */
+    private CompletableFuture<Void> resumed = CompletableFuture.completedFuture(null);
+
+    /** The number of the last append that was stored despite a failure. Resending an earlier one would reorder them. */
+    private long lastStored = -1;
+
+    /** The number of the first close or seal, or -1 after an abort. Later requests do not reopen the stream. */
+    private long closedAt = Long.MAX_VALUE;
+
+    /** The earliest failed append, if the options make the writer stop there. All later appends fail. */
+    private @Nullable Stop stop;
+
+    private record Stop(long number, Throwable cause) {}
+
+    RecoveringWriter(LogStream stream, StreamWriter delegate, WriterOptions options) {
+        this.stream = stream;
+        this.options = options;
+        this.delegate = delegate;
+        watch(delegate);
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> append(LogRecord record) {
+        return append(List.of(Objects.requireNonNull(record, "the record must not be null")), AppendOptions.DEFAULT);
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions appendOptions) {
+        Objects.requireNonNull(appendOptions, "the append options must not be null");
+        Append append = new Append(records instanceof EncodedRecords ? records : List.copyOf(records), appendOptions);
+        StreamException interrupted = null;
+        if (options.ordered() && state != State.ACTIVE) {
+            try {
+                OrderedMode.awaitSpace(writable());
+            } catch (StreamException.Interrupted e) {
+                interrupted = e;
+            }
+        }
+        return submit(append, interrupted);
+    }
+
+    @Override
+    public CompletableFuture<Void> writable() {
+        if (state == State.ACTIVE) {
+            return delegate.writable();
+        }
+        CompletableFuture<Void> active;
+        synchronized (this) {
+            active = resumed;
+        }
+        return active.thenCompose(done -> writable());
+    }
+
+    @Override
+    public CompletableFuture<Void> flush() {
+        return call(Kind.CONTROL, StreamWriter::flush);
+    }
+
+    @Override
+    public CompletableFuture<Long> barrier() {
+        return call(Kind.CONTROL, StreamWriter::barrier);
+    }
+
+    @Override
+    public CompletableFuture<Long> fence(long value) {
+        return call(Kind.CONTROL, writer -> writer.fence(value));
+    }
+
+    @Override
+    public CompletableFuture<Long> lastSequence(long producer) {
+        return call(Kind.CONTROL, writer -> writer.lastSequence(producer));
+    }
+
+    @Override
+    public CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
+        Objects.requireNonNull(attempt, "the attempt must not be null");
+        return call(Kind.CONTROL, writer -> writer.resolve(attempt));
+    }
+
+    @Override
+    public CompletableFuture<Void> roll() {
+        return call(Kind.CONTROL, StreamWriter::roll);
+    }
+
+    @Override
+    public CompletableFuture<Void> close() {
+        return endWith(call(Kind.CLOSE, StreamWriter::close));
+    }
+
+    @Override
+    public CompletableFuture<Void> seal() {
+        return endWith(call(Kind.SEAL, StreamWriter::seal));
+    }
+
+    private CompletableFuture<Void> endWith(CompletableFuture<Void> last) {
+        return Waiting.unwrapped(last.whenComplete((done, failure) -> end(failure)).copy());
+    }
+
+    @Override
+    public void abort() {
+        synchronized (this) {
+            closedAt = -1;
+        }
+        StreamWriter aborted = delegate;
+        aborted.abort();
+        aborted.closed().whenComplete((done, earlierFailure) -> end(null));
+    }
+
+    @Override
+    public CompletableFuture<Void> closed() {
+        return Waiting.unwrapped(ended.copy());
+    }
+
+    @Override
+    public StreamId stream() {
+        return stream.id();
+    }
+
+    @Override
+    public long epoch() {
+        return delegate.epoch();
+    }
+
+    @Override
+    public long assignedTail() {
+        return delegate.assignedTail();
+    }
+
+    @Override
+    public long committedTail() {
+        return delegate.committedTail();
+    }
+
+    // ---- sending
+
+    private <T> CompletableFuture<T> call(Kind kind, Function<StreamWriter, CompletableFuture<T>> operation) {
+        return submit(new Call<>(kind, operation), null);
+    }
+
+    /** Sends a request or adds it to the backlog. If {@code rejection} is not null, fails the request instead. */
+    private <T> CompletableFuture<T> submit(Request<T> request, @Nullable StreamException rejection) {
+        StreamException failure;
+        StreamWriter target = null;
+        synchronized (this) {
+            request.number = nextNumber++;
+            if (request.kind == Kind.CLOSE || request.kind == Kind.SEAL) {
+                closedAt = Math.min(closedAt, request.number);
+            }
+            failure = rejection != null ? rejection : stoppedFailure(request);
+            if (failure == null && state == State.ACTIVE) {
+                inFlight++;
+                target = delegate;
+            } else if (failure == null && request.kind == Kind.APPEND && backlogBytes >= BACKLOG_BYTES_MAX) {
+                failure = new StreamException.Throttled(
+                        "an append to stream %s was refused: the writer is reopening the stream, and its queue is full; wait for writable() before each append"
+                                .formatted(stream.name()));
+            } else if (failure == null) {
+                backlog.add(request);
+                backlogBytes += request.bytes();
+            }
+        }
+        if (failure != null) {
+            request.refused = true;
+            fail(request, failure);
+        } else if (target != null) {
+            send(request, target, false);
+        }
+        return request.result;
+    }
+
+    private <T> void send(Request<T> request, StreamWriter target, boolean fromBacklog) {
+        request.sends++;
+        CompletableFuture<T> sent = request.sendTo(target, fromBacklog);
+        request.refused = sent.isCompletedExceptionally();
+        sent.whenComplete(
+                (value, failure) -> onResult(request, value, failure == null ? null : Futures.cause(failure)));
+    }
+
+    private <T> void onResult(Request<T> request, @Nullable T value, @Nullable Throwable failure) {
+        request.value = value;
+        request.failure = failure;
+        boolean withhold;
+        synchronized (this) {
+            if (state != State.RECOVERING && needsRecovery(request)) {
+                resumed = state == State.ACTIVE ? new LoopFuture<>() : resumed;
+                state = State.RECOVERING;
+            }
+            boolean stored = request.kind == Kind.APPEND && failure == null;
+            withhold = state == State.RECOVERING && !stored;
+            if (withhold) {
+                withheld.add(request);
+            } else if (state == State.RECOVERING) {
+                lastStored = Math.max(lastStored, request.number);
+            }
+        }
+        if (!withhold) {
+            report(request);
+        }
+        decrementInFlight();
+    }
+
+    private boolean needsRecovery(Request<?> request) {
+        return request.failure instanceof StreamException.Unavailable unavailable
+                && request.kind != Kind.CLOSE
+                && request.number <= closedAt
+                && (unavailable.attempt() != null || request.isSafeToResend());
+    }
+
+    private void decrementInFlight() {
+        List<Request<?>> requests;
+        synchronized (this) {
+            if (--inFlight > 0 || state != State.RECOVERING) {
+                return;
+            }
+            requests = new ArrayList<>(withheld);
+            withheld.clear();
+        }
+        requests.sort(Comparator.comparingLong(request -> request.number));
+        recover(requests);
+    }
+
+    /** Completes a request with the result that the delegate gave. */
+    private <T> void report(Request<T> request) {
+        if (request.failure == null) {
+            request.result.complete(request.value);
+        } else {
+            fail(request, request.failure);
+        }
+    }
+
+    private void fail(Request<?> request, Throwable failure) {
+        boolean refusal = request.refused
+                && (failure instanceof StreamException.Throttled
+                        || failure instanceof StreamException.TooLarge
+                        || failure instanceof StreamException.Invalid);
+        if (request.kind == Kind.APPEND && (options.ordered() || (options.stopOnRefusal() && refusal))) {
+            synchronized (this) {
+                if (stop == null || request.number < stop.number()) {
+                    stop = new Stop(request.number, failure);
+                }
+            }
+        }
+        request.result.completeExceptionally(failure);
+    }
+
+    /** Returns the failure for an append that follows the one at which this writer has stopped, and otherwise null. */
+    private synchronized @Nullable StreamException stoppedFailure(Request<?> request) {
+        return request.kind == Kind.APPEND && stop != null && request.number > stop.number()
+                ? OrderedMode.stopped(stream.name(), stop.cause())
+                : null;
+    }
+
+    // ---- recovery
+
+    private void recover(List<Request<?>> requests) {
+        List<AppendAttempt> attempts = requests.stream()
+                .flatMap(request -> Optional.ofNullable(request.attempt()).stream())
+                .sorted(Comparator.comparingLong(AppendAttempt::firstOffset))
+                .toList();
+        // Neither waits nor takes over: a process that has acquired the stream during the outage keeps it.
+        WriterOptions reopening = WriterOptions.DEFAULT
+                .withStopOnRefusal(options.stopOnRefusal())
+                .withOrdered(options.ordered());
+        stream.openWriter(reopening)
+                .thenCompose(next -> {
+                    replaceDelegate(next);
+                    return findStoredEnd(next, attempts, 0, attempts.size());
+                })
+                .whenComplete((storedEnd, failure) -> {
+                    if (failure == null) {
+                        requeue(requests, storedEnd);
+                    } else {
+                        giveUp(requests, Futures.cause(failure));
+                    }
+                    synchronized (this) {
+                        state = State.RESENDING;
+                        inFlight++;
+                    }
+                    watch(delegate);
+                    sendBacklog();
+                });
+    }
+
+    private void replaceDelegate(StreamWriter next) {
+        StreamWriter previous = delegate;
+        boolean aborted;
+        synchronized (this) {
+            delegate = next;
+            aborted = closedAt < 0;
+        }
+        // A direct writer has already stopped, but a proxy writer stays open after a failure.
+        previous.close();
+        if (aborted) {
+            next.abort();
+        }
+    }
+
+    /**
+     * Finds the offset below which the attempts were stored. The stored appends of one owner are a prefix of its
+     * appends, so a binary search between the indexes {@code low} and {@code high} needs only a few lookups.
+     */
+    private static CompletableFuture<Long> findStoredEnd(
+            StreamWriter writer, List<AppendAttempt> attempts, int low, int high) {
+        if (low == high) {
+            return CompletableFuture.completedFuture(
+                    low == attempts.size() ? Long.MAX_VALUE : attempts.get(low).firstOffset());
+        }
+        int middle = (low + high) >>> 1;
+        return writer.resolve(attempts.get(middle))
+                .thenCompose(stored -> stored.isPresent()
+                        ? findStoredEnd(writer, attempts, middle + 1, high)
+                        : findStoredEnd(writer, attempts, low, middle));
+    }
+
+    /** Completes the appends that were stored, and puts the requests that may be resent in front of the backlog. */
+    private void requeue(List<Request<?>> requests, long storedEnd) {
+        long overtakenBelow;
+        synchronized (this) {
+            requests.stream()
+                    .filter(request -> request.isStoredBelow(storedEnd))
+                    .forEach(request -> lastStored = Math.max(lastStored, request.number));
+            overtakenBelow = lastStored;
+        }
+        ArrayDeque<Request<?>> newestFirst = new ArrayDeque<>();
+        for (Request<?> request : requests) {
+            boolean resendable = request.attempt() != null || request.isSafeToResend();
+            if (stoppedFailure(request) != null) {
+                report(request);
+            } else if (request instanceof Append append && append.isStoredBelow(storedEnd)) {
+                append.completeAsDuplicate();
+            } else if (request.kind == Kind.CLOSE
+                    || (resendable && request.sends < SENDS_MAX && request.number > overtakenBelow)) {
+                newestFirst.push(request);
+            } else {
+                report(request);
+            }
+        }
+        synchronized (this) {
+            for (Request<?> request : newestFirst) {
+                backlog.addFirst(request);
+                backlogBytes += request.bytes();
+            }
+        }
+    }
+
+    /** Reports the original failures. The next request that fails makes another attempt to reopen the stream. */
+    private void giveUp(List<Request<?>> requests, Throwable reason) {
+        for (Request<?> request : requests) {
+            if (request.kind == Kind.CLOSE) {
+                // The stream may have been reopened, and the new delegate must be closed too.
+                synchronized (this) {
+                    backlog.addFirst(request);
+                }
+                continue;
+            }
+            Throwable failure = request.failure;
+            // A proxy writer fails many requests with the same instance.
+            if (failure != null && !failure.equals(reason) && failure.getSuppressed().length == 0) {
+                failure.addSuppressed(reason);
+            }
+            report(request);
+        }
+    }
+
+    /** Sends the backlog without blocking, and then returns to ACTIVE. Stops early if another recovery is needed. */
+    private void sendBacklog() {
+        StreamWriter target = delegate;
+        while (true) {
+            CompletableFuture<Void> space = target.writable();
+            if (!space.isDone()) {
+                space.whenComplete((done, closed) -> sendBacklog());
+                return;
+            }
+            Request<?> next;
+            CompletableFuture<Void> nowActive = null;
+            synchronized (this) {
+                next = state == State.RESENDING ? backlog.poll() : null;
+                if (next != null) {
+                    backlogBytes -= next.bytes();
+                    inFlight++;
+                } else if (state == State.RESENDING) {
+                    state = State.ACTIVE;
+                    nowActive = resumed;
+                }
+            }
+            if (next == null) {
+                decrementInFlight();
+                if (nowActive != null) {
+                    nowActive.complete(null);
+                }
+                return;
+            }
+            StreamException stopped = stoppedFailure(next);
+            if (stopped == null) {
+                send(next, target, true);
+            } else {
+                onResult(next, null, stopped);
+            }
+        }
+    }
+
+    /** Completes {@link #closed} when {@code writer} stops for a reason that reopening the stream cannot remove. */
+    private void watch(StreamWriter writer) {
+        writer.closed().whenComplete((done, thrown) -> {
+            Throwable failure = thrown == null ? null : Futures.cause(thrown);
+            if (writer.equals(delegate)
+                    && state != State.RECOVERING
+                    && !(failure instanceof StreamException.Unavailable)) {
+                end(failure);
+            }
+        });
+    }
+
+    private void end(@Nullable Throwable failure) {
+        if (failure == null) {
+            ended.complete(null);
+        } else {
+            ended.completeExceptionally(Futures.cause(failure));
+        }
+    }
+
+    // ---- requests
+
+    private enum Kind {
+        APPEND,
+        /** An idempotent operation, such as a flush or a fence. */
+        CONTROL,
+        CLOSE,
+        SEAL
+    }
+
+    /** One call of the application. One thread at a time uses its fields, and hands it over through the lock. */
+    private abstract static class Request<T> {
+        final Kind kind;
+        final CompletableFuture<T> result = new LoopFuture<>();
+
+        /** The position of this request in the order of the calls. */
+        long number;
+
+        int sends;
+
+        /** Whether the request failed before the call that submitted it returned. */
+        boolean refused;
+
+        /** The delegate's result for the latest send. */
+        @Nullable
+        T value;
+
+        @Nullable
+        Throwable failure;
+
+        Request(Kind kind) {
+            this.kind = kind;
+        }
+
+        abstract CompletableFuture<T> sendTo(StreamWriter writer, boolean fromBacklog);
+
+        /** Returns the size that counts towards the backlog limit. */
+        abstract long bytes();
+
+        /** Returns whether sending the request again is harmless, without resolving its outcome first. */
+        boolean isSafeToResend() {
+            return kind != Kind.APPEND
+                    || (failure instanceof StreamException known && known.outcome() == Outcome.NOT_APPLIED);
+        }
+
+        @Nullable
+        AppendAttempt attempt() {
+            return kind == Kind.APPEND && failure instanceof StreamException known ? known.attempt() : null;
+        }
+
+        boolean isStoredBelow(long storedEnd) {
+            AppendAttempt attempt = attempt();
+            return attempt != null && attempt.firstOffset() < storedEnd;
+        }
+    }
+
+    private static final class Append extends Request<AppendResult> {
+        private final List<LogRecord> records;
+        private final AppendOptions options;
+
+        Append(List<LogRecord> records, AppendOptions options) {
+            super(Kind.APPEND);
+            this.records = records;
+            this.options = options;
+        }
+
+        @Override
+        CompletableFuture<AppendResult> sendTo(StreamWriter writer, boolean fromBacklog) {
+            return writer.append(records, fromBacklog ? options.withMayWait(true) : options);
+        }
+
+        @Override
+        long bytes() {
+            return records.stream()
+                    .mapToLong(record -> record.contentBytes() + RECORD_OVERHEAD_BYTES)
+                    .sum();
+        }
+
+        void completeAsDuplicate() {
+            long first = Objects.requireNonNull(attempt()).firstOffset();
+            result.complete(new AppendResult(first, first + records.size() - 1, 0, true));
+        }
+    }
+
+    private static final class Call<T> extends Request<T> {
+        private final Function<StreamWriter, CompletableFuture<T>> operation;
+
+        Call(Kind kind, Function<StreamWriter, CompletableFuture<T>> operation) {
+            super(kind);
+            this.operation = operation;
+        }
+
+        @Override
+        CompletableFuture<T> sendTo(StreamWriter writer, boolean fromBacklog) {
+            return operation.apply(writer);
+        }
+
+        @Override
+        long bytes() {
+            return 0;
+        }
+    }
+}

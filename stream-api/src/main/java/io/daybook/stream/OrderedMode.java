@@ -1,0 +1,42 @@
+package io.daybook.stream;
+
+import io.daybook.base.Internal;
+import io.daybook.base.exec.Blocking;
+import io.daybook.base.exec.Threads;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The parts of the {@linkplain WriterOptions#withOrdered ordered mode} that all writers share.
+ *
+ * @hidden
+ */
+@Internal
+public final class OrderedMode {
+    private OrderedMode() {}
+
+    /**
+     * Blocks until a writer has free space, unless the caller is an I/O thread.
+     *
+     * @param writable the result of {@link StreamWriter#writable}
+     * @return whether {@code writable} has completed
+     * @throws StreamException.Interrupted if the thread is interrupted while it waits
+     */
+    public static boolean awaitSpace(CompletableFuture<Void> writable) {
+        if (writable.isDone() || Threads.serving()) {
+            return writable.isDone();
+        }
+        // The future fails only if the client was closed, which the append itself then reports.
+        return Blocking.await(
+                writable.handle((space, closed) -> true),
+                e -> new StreamException.Interrupted(
+                        "the thread was interrupted while it waited for space in the writer's queue", e));
+    }
+
+    /** Returns the failure of an append to {@code stream} whose writer has stopped because of {@code earlier}. */
+    public static StreamException stopped(String stream, Throwable earlier) {
+        return new StreamException.Closed(
+                StreamException.Outcome.NOT_APPLIED,
+                "cannot append to stream %s: the writer has stopped because an earlier append failed (%s); close it, and resume with that append on a new writer"
+                        .formatted(stream, earlier.getMessage()));
+    }
+}
