@@ -5,7 +5,13 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
 
-/** Why an operation on a stream failed. */
+/**
+ * The failure of an operation on a stream. Each subclass is one reason for a failure. {@link #outcome} says whether the
+ * operation may have taken effect, and {@link #advice} says whether to retry it, to reopen the writer or reader, or to
+ * give up.
+ *
+ * <p>Daybook creates these exceptions; applications only catch them.
+ */
 public abstract sealed class StreamException extends DaybookException {
     private static final long serialVersionUID = 1;
 
@@ -19,36 +25,49 @@ public abstract sealed class StreamException extends DaybookException {
         this.outcome = outcome;
     }
 
-    /** The reason as a word of the stream protocol. */
+    /** Returns the reason for the failure as an enum constant, for use in a {@code switch}. */
     public final Code code() {
         return code;
     }
 
-    /** Whether a failed append may still turn up; NOT_APPLIED for calls without effect. */
+    /** Returns whether the failed operation may have taken effect. Failed reads are always {@code NOT_APPLIED}. */
     public final Outcome outcome() {
         return outcome;
     }
 
-    /** The append that failed with outcome UNKNOWN, for {@link StreamWriter#resolve}; null if no writer could have sent it. */
+    /**
+     * Identifies the failed append, so that {@link StreamWriter#resolve} can find out whether it was stored.
+     *
+     * @return the append if it was sent to bookies and its outcome is unknown; otherwise null. It is always null
+     *     through a proxy.
+     */
     public final @Nullable AppendAttempt attempt() {
         return attempt;
     }
 
-    /** This failure, of {@code failed}; for writers. */
+    /**
+     * Attaches the append that failed. Daybook's writers call this method; applications do not need it.
+     *
+     * @param failed the append whose outcome is unknown
+     * @return this exception
+     */
     public final StreamException of(AppendAttempt failed) {
         attempt = failed;
         return this;
     }
 
-    /** What is known of the effect of a failed call; there is nothing in between. */
+    /** Whether a failed operation may have taken effect. */
     public enum Outcome {
-        /** It is not in the stream and never will be. */
+        /** The operation had no effect and never will, so it is safe to retry. */
         NOT_APPLIED,
-        /** It may be there, now or after the next recovery. */
+        /**
+         * The operation may have taken effect. The records of an append may be in the stream now, or appear when the
+         * next writer recovers the stream.
+         */
         UNKNOWN
     }
 
-    /** Reasons. */
+    /** The reasons for a failure. Each constant corresponds to one subclass of {@link StreamException}. */
     public enum Code {
         OWNERSHIP_LOST,
         OWNED,
@@ -80,7 +99,7 @@ public abstract sealed class StreamException extends DaybookException {
         DENIED
     }
 
-    /** A newer owner has taken the stream over; {@link #owner()} names it where it is known. */
+    /** Another writer has taken the stream over, and this writer is fenced. */
     public static final class OwnershipLost extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -91,13 +110,13 @@ public abstract sealed class StreamException extends DaybookException {
             this.owner = owner;
         }
 
-        /** Who owns it now. */
+        /** Returns the new owner of the stream, or null if it is not known. */
         public @Nullable StreamOwner owner() {
             return owner;
         }
     }
 
-    /** Another live process owns the stream. */
+    /** A writer cannot be opened, because another live process owns the stream. */
     public static final class Owned extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -108,13 +127,13 @@ public abstract sealed class StreamException extends DaybookException {
             this.owner = owner;
         }
 
-        /** Who owns it now. */
+        /** Returns the current owner of the stream. */
         public StreamOwner owner() {
             return owner;
         }
     }
 
-    /** There is no stream of that name. */
+    /** No stream or cursor has the given name. */
     public static final class NotFound extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -150,7 +169,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** There is a stream of that name already. */
+    /** A stream with the given name already exists. */
     public static final class AlreadyExists extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -159,7 +178,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The stream has been deleted. */
+    /** The stream or the cursor has been deleted. */
     public static final class Deleted extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -168,7 +187,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The stream is sealed: nothing will ever be appended again. */
+    /** The stream is sealed, so no record can ever be appended to it again. */
     public static final class SealedStream extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -181,7 +200,9 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The writer, reader or namespace was closed. */
+    /**
+     * The writer, reader or connection was closed, or an ordered writer has stopped because an earlier append failed.
+     */
     public static final class Closed extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -190,7 +211,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The request breaks a rule; the message says which. */
+    /** The request is not valid, for example because of a malformed name. The message names the violated rule. */
     public static final class Invalid extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -226,7 +247,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** A record or request is larger than the stream allows; nothing was sent. */
+    /** A record or an append is larger than the stream's configuration allows. Nothing was sent. */
     public static final class TooLarge extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -235,7 +256,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** Queues are full; wait until the writer is writable. */
+    /** The writer's queue is full, or a proxy is overloaded. Wait for {@link StreamWriter#writable} and retry. */
     public static final class Throttled extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -244,7 +265,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The request would not have got the offset it expected; {@link #actual()} is what it would have got. */
+    /** A conditional append was rejected, because its first record would not get the expected offset. */
     public static final class ConditionFailed extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -255,13 +276,13 @@ public abstract sealed class StreamException extends DaybookException {
             this.actual = actual;
         }
 
-        /** The offset that stands in the way. */
+        /** Returns the offset that the first record would have got. */
         public long actual() {
             return actual;
         }
     }
 
-    /** An ordering number is smaller than one before it. */
+    /** The transaction id of a record is smaller than that of the previous record. */
     public static final class TxidOutOfOrder extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -270,7 +291,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The stream's record would become too large. */
+    /** A limit of the stream would be exceeded, such as the size of its metadata or the number of its producers. */
     public static final class LimitExceeded extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -279,7 +300,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** Too few storage or metadata servers answer. */
+    /** Too few bookies, ZooKeeper servers or proxies respond. The operation may succeed later. */
     public static final class Unavailable extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -288,7 +309,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The offset lies before the head, {@link #actual()}. */
+    /** The requested offset is before the head of the stream, so its record has been deleted. */
     public static final class OffsetTruncated extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -299,13 +320,13 @@ public abstract sealed class StreamException extends DaybookException {
             this.actual = actual;
         }
 
-        /** The offset that stands in the way. */
+        /** Returns the head of the stream, which is the oldest offset that can be read. */
         public long actual() {
             return actual;
         }
     }
 
-    /** The offset lies beyond the tail, {@link #actual()}. */
+    /** The requested offset is after the tail of the stream. */
     public static final class OffsetBeyondTail extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -316,13 +337,13 @@ public abstract sealed class StreamException extends DaybookException {
             this.actual = actual;
         }
 
-        /** The offset that stands in the way. */
+        /** Returns the tail of the stream, which is the offset after its last record. */
         public long actual() {
             return actual;
         }
     }
 
-    /** Stored bytes are not what a writer would have stored. Nothing of them was delivered. */
+    /** Stored records or metadata are damaged. The damaged data was not delivered. */
     public static final class Corrupt extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -331,7 +352,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** Records are gone for good. */
+    /** Records are permanently lost. */
     public static final class DataLost extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -360,7 +381,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** Data is known to be there, but no storage server delivers it. */
+    /** The records exist, but no bookie currently returns them. */
     public static final class ReadStalled extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -369,7 +390,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The stream has seen a larger fence, {@link #actual()}: whoever raised it took over from this caller. */
+    /** The fencing token of the request is smaller than that of the stream, so a newer leader has taken over. */
     public static final class FenceRejected extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -380,13 +401,13 @@ public abstract sealed class StreamException extends DaybookException {
             this.actual = actual;
         }
 
-        /** The fence that stands in the way. */
+        /** Returns the current fencing token of the stream. */
         public long actual() {
             return actual;
         }
     }
 
-    /** A later incarnation of the producer has appended. */
+    /** The stream has an append of the same producer with a higher {@linkplain ProducerSequence#epoch epoch}. */
     public static final class ProducerFenced extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -395,7 +416,10 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The stream knows nothing of a producer that does not begin with sequence 0: it was idle for too long, or wrote to another stream. */
+    /**
+     * The stream does not know the producer, and the append's sequence number is not 0. Either the stream has forgotten
+     * an idle producer, or the producer's earlier appends went to another stream.
+     */
     public static final class UnknownProducer extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -404,7 +428,10 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** An append of a producer before this one is missing, perhaps since it was refused; {@link #expected()} is the number that comes next. */
+    /**
+     * The sequence number of the append is larger than the producer's next one. An earlier append is missing, possibly
+     * because it was rejected.
+     */
     public static final class SequenceGap extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -415,13 +442,13 @@ public abstract sealed class StreamException extends DaybookException {
             this.expected = expected;
         }
 
-        /** The producer's next number. */
+        /** Returns the sequence number that the stream expects next from the producer. */
         public long expected() {
             return expected;
         }
     }
 
-    /** Another process holds the cursor now. */
+    /** Another consumer has taken the cursor over. */
     public static final class CursorFenced extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -430,7 +457,10 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The thread that waited was interrupted, and what it had asked for is given up; an append may be stored all the same. */
+    /**
+     * The thread was interrupted in a blocking call. The thread's interrupt status is set again, and the call is
+     * cancelled, but an append may still be stored.
+     */
     public static final class Interrupted extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -439,7 +469,9 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** Written by a newer version, or a kind of stream this version does not serve. */
+    /**
+     * The operation is not supported by this client or proxy, or the stream was written in a format of a newer release.
+     */
     public static final class Unsupported extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -448,7 +480,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** Whoever asks has not said who he is, or not so that it could be believed: the proxy wants a token or a certificate that is valid. */
+    /** The proxy requires a valid token or client certificate, and the request has none. */
     public static final class Unauthenticated extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -457,7 +489,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /** The rules do not let him do that with this stream. */
+    /** The access rules do not permit the client to perform this operation on this stream. */
     public static final class Denied extends StreamException {
         private static final long serialVersionUID = 1;
 
