@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
+import io.daybook.stream.WriterOptions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,7 @@ class OrdersTest {
     @Test
     void ordersOutliveABookie(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
-        try (LogWriter writer = daybook.openWriter("orders")) {
+        try (LogWriter writer = daybook.openWriter("orders", WriterOptions.ORDERED)) {
             writer.append("one");
             cluster.bookie(0).crash();
             writer.append("two");

@@ -4,19 +4,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Starts a lesson's second process, with the same Java and the same classes. */
+/** Starts the second process of a tutorial, with this process's JVM and class path. */
 public final class AnotherProcess {
     private AnotherProcess() {}
 
-    /** Its errors go where ours go; its output is for the caller. */
+    /** Runs {@code main} in a new process that shares this one's standard error. The caller reads its output. */
     public static Process start(Class<?> main, String... args) throws IOException {
-        List<String> words = new ArrayList<>(List.of(
+        List<String> command = new ArrayList<>(List.of(
                 System.getProperty("java.home") + "/bin/java",
                 "-cp",
                 System.getProperty("java.class.path"),
                 main.getName()));
-        words.addAll(List.of(args));
-        return new ProcessBuilder(words)
+        command.addAll(List.of(args));
+        return new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }

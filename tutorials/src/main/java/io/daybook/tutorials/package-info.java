@@ -1,7 +1,6 @@
 /**
- * Lessons that run: one package each, with a {@code main} whose argument is the address of a cluster, a page in docs/tutorials, and a test. {@code daybook tutorial N} runs one.
- *
- * <p>Lessons use what applications use and no more; nothing but the command imports them.
+ * The programs of the tutorials and guides. Each tutorial has a package, a page in docs/tutorials, a test, and a {@code
+ * main} method whose argument is the URI of a cluster. {@code daybook tutorial N} runs one of them.
  */
 @NullMarked
 package io.daybook.tutorials;

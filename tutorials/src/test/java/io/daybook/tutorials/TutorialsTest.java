@@ -1,5 +1,12 @@
 package io.daybook.tutorials;
 
+import io.daybook.namespace.Daybook;
+import io.daybook.stream.StartPosition;
+import io.daybook.tutorials.consumer.ResumingConsumer;
+import io.daybook.tutorials.guide.AsyncGreeting;
+import io.daybook.tutorials.guide.PaymentConsumer;
+import io.daybook.tutorials.guide.PaymentProducer;
+import io.daybook.tutorials.guide.Recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
@@ -21,8 +28,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each lesson runs, and shows what its page says. */
-@SuppressWarnings("NullAway.Init") // JUnit sets it
+/** Runs each tutorial and each program of the Java guide, and checks its output. */
+@SuppressWarnings("NullAway.Init") // assigned before the tests
 class TutorialsTest {
     private static EmbeddedBookies cluster;
 
@@ -41,25 +48,25 @@ class TutorialsTest {
     }
 
     private static List<String> run(Lesson lesson) throws Exception {
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream before = System.out;
-        System.setOut(new PrintStream(said, true, StandardCharsets.UTF_8));
+        System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
         try {
             lesson.main(cluster.uri().toString());
         } finally {
             System.setOut(before);
         }
-        return said.toString(StandardCharsets.UTF_8).lines().toList();
+        return output.toString(StandardCharsets.UTF_8).lines().toList();
     }
 
     @Test
-    void aFirstStream() throws Exception {
+    void aFirstStreamIsReadBack() throws Exception {
         assertThat(run(FirstStream::main)).endsWith("0: hello", "1: and", "2: goodbye");
     }
 
     @Test
     @Tag("long")
-    void tailFromAnotherProcess() throws Exception {
+    void anotherProcessFollowsTheStream() throws Exception {
         assertThat(run(TailFromElsewhere::main))
                 .endsWith(IntStream.rangeClosed(1, 5)
                         .mapToObj(i -> "read item " + i)
@@ -72,7 +79,37 @@ class TutorialsTest {
         assertThat(run(SurviveKill::main))
                 .singleElement()
                 .asString()
-                .matches("(\\d+) puts were promised, \\1 of them are there");
+                .matches("(\\d+) puts were acknowledged, \\1 of them were recovered");
+    }
+
+    @Test
+    void aConsumerResumesAfterItsLastCommit() throws Exception {
+        assertThat(run(ResumingConsumer::main))
+                .containsExactly("run 1: task 0", "run 1: task 1", "run 1: task 2", "run 2: task 2", "run 2: task 3", "run 2: task 4", "committed offset: 5");
+    }
+
+    @Test
+    void theProgramsOfTheJavaGuideExchangeRecords() throws Exception {
+        assertThat(run(PaymentProducer::main)).containsExactly("stored at offset 0", "stored up to offset 1000");
+        try (Daybook daybook = Daybook.connect(cluster.uri().toString())) {
+            daybook.truncate("payments", StartPosition.offset(999));
+            // The consumer waits for more records until the stream is sealed.
+            daybook.seal("payments");
+        }
+
+        assertThat(run(PaymentConsumer::main)).containsExactly("999: payment 999", "1000: payment 1000");
+        assertThat(run(PaymentConsumer::main)).isEmpty();
+    }
+
+    @Test
+    void theAsynchronousProgramOfTheJavaGuideReadsItsRecord() throws Exception {
+        assertThat(run(AsyncGreeting::main)).containsExactly("0: hello");
+    }
+
+    @Test
+    void theRecipesOfTheManualWork() throws Exception {
+        assertThat(run(Recipes::main))
+                .containsExactly("invoice 0", "invoice 1", "invoice 2", "another writer was first; the tail is 3", "invoice 0", "invoice 1", "invoice 2");
     }
 
     @Test
@@ -91,12 +128,12 @@ class TutorialsTest {
     }
 
     @Test
-    void oldRecordsGo() throws Exception {
+    void truncationMovesTheHead() throws Exception {
         assertThat(run(LetGo::main)).hasSize(3).element(1).asString().startsWith("truncated: offsets 60 to 100");
     }
 
     @Test
-    void theFirstRecordOfAMoment() throws Exception {
+    void aReaderStartsAtAPointInTime() throws Exception {
         assertThat(run(TimeTravel::main)).singleElement().asString().contains("at offset ");
     }
 

@@ -1,5 +1,6 @@
 package io.daybook.tutorials.copy;
 
+import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
@@ -8,7 +9,7 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
 import java.util.List;
 
-/** Copies a stream, stops in the middle again and again, and copies each record once all the same. */
+/** Copies a stream with a copier that crashes repeatedly. Each record is nevertheless copied exactly once. */
 public final class ExactlyOnceCopy {
     private static final long COPIER = ProducerSequence.idOf("copier");
 
@@ -18,7 +19,7 @@ public final class ExactlyOnceCopy {
         try (Daybook daybook = Daybook.connect(args[0])) {
             daybook.createIfMissing("orders");
             daybook.createIfMissing("orders-copy");
-            try (LogWriter orders = daybook.openWriter("orders")) {
+            try (LogWriter orders = daybook.openWriter("orders", WriterOptions.ORDERED)) {
                 for (int i = 0; i < 100; i++) {
                     orders.append("order " + i);
                 }
@@ -39,16 +40,17 @@ public final class ExactlyOnceCopy {
         }
     }
 
-    /** Copies {@code most} records at most, then stops without a word, as a process that dies; true if all are copied. */
-    private static boolean copy(Daybook daybook, int most) {
+    /** Copies up to {@code limit} records and returns without a final commit, as a crash would. Returns true at the tail. */
+    private static boolean copy(Daybook daybook, int limit) {
         try (LogReader orders = daybook.openReader("orders", "copier");
-                LogWriter copy = daybook.openWriter("orders-copy")) {
+                LogWriter copy = daybook.openWriter("orders-copy", WriterOptions.ORDERED)) {
             int copied = 0;
             for (ReadRecord order : orders.toTail()) {
-                if (copied++ == most) {
+                if (copied++ == limit) {
                     return false;
                 }
-                // what was copied after the last commit comes again, under the same number: the stream has it already
+                // Records after the last commit are delivered again. They get the same sequence number as before,
+// so the target stream does not store them twice.
                 copy.append(
                         List.of(order.content()),
                         AppendOptions.DEFAULT.withProducer(new ProducerSequence(COPIER, 0, order.offset())));

@@ -1,4 +1,4 @@
-/** A copy that has each record once, however often the copier dies. */
+/** Tutorial 5: copies each record of a stream exactly once, despite crashes. */
 @NullMarked
 package io.daybook.tutorials.copy;
 

@@ -1,12 +1,13 @@
 package io.daybook.tutorials.first;
 
+import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.AppendResult;
 import java.util.List;
 
-/** Makes a stream, appends to it, and reads it back. */
+/** Creates a stream, appends three records and reads them. */
 public final class FirstStream {
     private FirstStream() {}
 
@@ -14,9 +15,10 @@ public final class FirstStream {
         try (Daybook daybook = Daybook.connect(args[0])) {
             daybook.createIfMissing("greetings");
 
-            try (LogWriter writer = daybook.openWriter("greetings")) {
+            try (LogWriter writer = daybook.openWriter("greetings", WriterOptions.ORDERED)) {
                 for (String text : List.of("hello", "and", "goodbye")) {
-                    AppendResult result = writer.append(text); // returns when it is on disk, twice
+                    // Returns when two of the three bookies have the record on disk.
+AppendResult result = writer.append(text);
                     System.out.println("stored '%s' at offset %d".formatted(text, result.firstOffset()));
                 }
             }

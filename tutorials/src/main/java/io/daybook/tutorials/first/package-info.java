@@ -1,4 +1,4 @@
-/** A first stream: append, and read back. */
+/** Tutorial 1: creates a stream, appends records and reads them. */
 @NullMarked
 package io.daybook.tutorials.first;
 

@@ -10,15 +10,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A map in memory whose changes are in a stream before they count, so that it survives its process. */
+/** An in-memory map that writes each change to a stream before applying it, and rebuilds itself from that stream. */
 final class KeyValueStore implements AutoCloseable {
     private final Map<String, String> values = new TreeMap<>();
     private final LogWriter log;
 
     KeyValueStore(Daybook daybook, String stream) {
         daybook.createIfMissing(stream);
-        // first the writer: from now on no earlier process can change what is about to be read
-        log = daybook.openWriter(stream, WriterOptions.takingOver());
+        // Fence the previous writer first, so that it cannot append after the replay has finished.
+        log = daybook.openWriter(stream, WriterOptions.takingOver().withOrdered(true));
         try (LogReader changes = daybook.openReader(stream)) {
             for (ReadRecord change : changes.toTail()) {
                 String key = new String(change.content().key(), StandardCharsets.UTF_8);
@@ -28,8 +28,9 @@ final class KeyValueStore implements AutoCloseable {
     }
 
     void put(String key, String value) {
-        log.append(LogRecord.of(value).withKey(key.getBytes(StandardCharsets.UTF_8))); // first the log
-        values.put(key, value); // then the map
+        // The change becomes visible only after it is durable.
+log.append(LogRecord.of(value).withKey(key.getBytes(StandardCharsets.UTF_8)));
+values.put(key, value);
     }
 
     String get(String key) {

@@ -8,11 +8,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Kills a process that writes to a {@link KeyValueStore}, and finds everything that it had been promised. */
+/** Kills a process that writes to a {@link KeyValueStore}, and checks that no acknowledged change is lost. */
 public final class SurviveKill {
     private SurviveKill() {}
 
-    /** Puts values for ever, and says so after each. */
+    /** Puts values until it is killed, and prints each key after its put has returned. */
     static final class Victim {
         public static void main(String... args) {
             try (Daybook daybook = Daybook.connect(args[0]);
@@ -27,21 +27,22 @@ public final class SurviveKill {
 
     public static void main(String... args) throws IOException {
         Process victim = AnotherProcess.start(Victim.class, args[0]);
-        List<String> promised = new ArrayList<>();
-        try (BufferedReader said = victim.inputReader(StandardCharsets.UTF_8)) {
-            while (promised.size() < 500) {
-                promised.add(said.readLine());
+        List<String> acknowledged = new ArrayList<>();
+        try (BufferedReader output = victim.inputReader(StandardCharsets.UTF_8)) {
+            while (acknowledged.size() < 500) {
+                acknowledged.add(output.readLine());
             }
-            victim.toHandle().destroyForcibly(); // kill -9
-            said.lines().forEach(promised::add);
+            // The equivalent of kill -9.
+victim.toHandle().destroyForcibly();
+            output.lines().forEach(acknowledged::add);
         }
 
         try (Daybook daybook = Daybook.connect(args[0]);
                 KeyValueStore store = new KeyValueStore(daybook, "settings")) {
-            long found = promised.stream()
+            long found = acknowledged.stream()
                     .filter(key -> store.get(key).equals(key.replace("key", "value")))
                     .count();
-            System.out.println("%d puts were promised, %d of them are there".formatted(promised.size(), found));
+            System.out.println("%d puts were acknowledged, %d of them were recovered".formatted(acknowledged.size(), found));
         }
     }
 }

@@ -1,4 +1,4 @@
-/** A write-ahead log: a small store that survives kill -9. */
+/** Tutorial 3: a key-value store that uses a stream as its write-ahead log. */
 @NullMarked
 package io.daybook.tutorials.keyvalue;
 

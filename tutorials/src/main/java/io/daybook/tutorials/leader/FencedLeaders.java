@@ -10,16 +10,17 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
 
-/** Replicas of a counter that apply the same commands, appended by elected leaders of which an old one does not know that it was replaced. */
+/** A replicated counter whose commands are appended by a leader. A replaced leader cannot append any more. */
 public final class FencedLeaders {
     private FencedLeaders() {}
 
-    /** The leader of one term; whoever elects leaders gives each a larger one. */
+    /** The leader of one term. The election must give each new leader a larger term. */
     private record Leader(LogWriter log, long term) {
 
         static Leader elected(Daybook daybook, long term) {
-            LogWriter log = daybook.openWriter("commands", WriterOptions.takingOver());
-            log.async().fence(term).join(); // nobody of an earlier term is heard from now on, whichever way he comes
+            LogWriter log = daybook.openWriter("commands", WriterOptions.takingOver().withOrdered(true));
+            // From now on, the stream rejects appends with a smaller term, through any writer.
+log.fence(term);
             return new Leader(log, term);
         }
 
@@ -42,7 +43,8 @@ public final class FencedLeaders {
                 System.out.println("the old leader was refused: " + refused.code());
             }
             try {
-                new Leader(next.log(), 1).add(1_000); // even through the new leader's writer
+                // The old term is rejected even through the new leader's writer.
+new Leader(next.log(), 1).add(1_000);
             } catch (StreamException refused) {
                 System.out.println("its term was refused: " + refused.code());
             }

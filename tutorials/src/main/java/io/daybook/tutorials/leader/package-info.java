@@ -1,4 +1,4 @@
-/** A replicated state machine whose old leaders are fenced. */
+/** Tutorial 4: a replicated state machine that fences its former leaders. */
 @NullMarked
 package io.daybook.tutorials.leader;
 

@@ -1,5 +1,6 @@
 package io.daybook.tutorials.retention;
 
+import io.daybook.stream.WriterOptions;
 import io.daybook.base.config.DataSize;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
@@ -12,19 +13,19 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
 
-/** Lets old records go: by hand, and by a rule. */
+/** Deletes old records, first by truncating the stream and then with a retention policy. */
 public final class LetGo {
     private LetGo() {}
 
     public static void main(String... args) {
         try (Daybook daybook = Daybook.connect(args[0])) {
-            // whole segments go, so they are small here
+            // Disk space is freed in whole segments, so this example uses small ones.
             daybook.create(
                     "events",
                     StreamConfig.DEFAULT
                             .withSegmentSizeMax(DataSize.kibibytes(64))
                             .withCodec(Codec.NONE));
-            try (LogWriter writer = daybook.openWriter("events")) {
+            try (LogWriter writer = daybook.openWriter("events", WriterOptions.ORDERED)) {
                 for (int i = 0; i < 100; i++) {
                     writer.append(new byte[4_000]);
                 }
@@ -32,19 +33,20 @@ public final class LetGo {
             print("written", daybook.describe("events"));
 
             print("truncated", daybook.truncate("events", StartPosition.offset(60)));
-            try (LogReader gone = daybook.openReader("events", StartPosition.offset(0))) {
-                System.out.println("offset 0 is still there?! " + gone.next());
+            try (LogReader reader = daybook.openReader("events", StartPosition.offset(0))) {
+                System.out.println("unexpectedly read " + reader.next());
             } catch (StreamException.OffsetTruncated expected) {
                 System.out.println(expected.getMessage());
             }
 
-            Retention week = Retention.of(Duration.ofDays(7)).withSizeMax(DataSize.gibibytes(10));
-            daybook.configure("events", config -> config.withRetention(week)); // a janitor sees to it from now on
+            // From now on, a janitor truncates the stream automatically.
+Retention week = Retention.of(Duration.ofDays(7)).withSizeMax(DataSize.gibibytes(10));
+            daybook.configure("events", config -> config.withRetention(week));
         }
     }
 
-    private static void print(String what, StreamInfo info) {
+    private static void print(String label, StreamInfo info) {
         System.out.println("%s: offsets %d to %d in %d segments"
-                .formatted(what, info.head(), info.tail(), info.segments().size()));
+                .formatted(label, info.head(), info.tail(), info.segments().size()));
     }
 }

@@ -1,4 +1,4 @@
-/** Truncation and retention. */
+/** Tutorial 6: truncation and retention. */
 @NullMarked
 package io.daybook.tutorials.retention;
 

@@ -1,5 +1,6 @@
 package io.daybook.tutorials.snapshot;
 
+import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
@@ -9,10 +10,14 @@ import java.nio.ByteBuffer;
 
 /** A state machine that starts from its last snapshot instead of from the beginning of its log. */
 public final class Snapshots {
-    private static final int CELLS = 50_000; // a snapshot is one record of 400 KB
+    /** The size of the state. A snapshot of it is one record of 400 KB. */
+private static final int CELLS = 50_000;
 
     private long[] state = new long[CELLS];
-    private long next; // offset of the first command that the state does not have
+    
+/** The offset of the first change that has not been applied to the state. */
+private long nextOffset;
+
     private int replayed;
 
     private Snapshots() {}
@@ -22,15 +27,15 @@ public final class Snapshots {
             daybook.createIfMissing("changes");
             daybook.createIfMissing("snapshots");
             Snapshots machine = new Snapshots();
-            try (LogWriter changes = daybook.openWriter("changes");
-                    LogWriter snapshots = daybook.openWriter("snapshots")) {
+            try (LogWriter changes = daybook.openWriter("changes", WriterOptions.ORDERED);
+                    LogWriter snapshots = daybook.openWriter("snapshots", WriterOptions.ORDERED)) {
                 for (int i = 0; i < 1_000; i++) {
                     changes.append(Integer.toString(i * 37 % CELLS));
                     if (i == 900) {
                         machine.replay(daybook);
                         snapshots.append(machine.snapshot());
-                        // what the snapshot has is not needed in the log any more
-                        daybook.truncate("changes", StartPosition.offset(machine.next));
+                        // The changes that the snapshot contains are no longer needed.
+                        daybook.truncate("changes", StartPosition.offset(machine.nextOffset));
                     }
                 }
             }
@@ -39,22 +44,22 @@ public final class Snapshots {
             restarted.load(daybook);
             restarted.replay(daybook);
             System.out.println("started from a snapshot up to offset %d and %d changes: all 1,000 changes are there"
-                    .formatted(restarted.next - restarted.replayed, restarted.replayed));
+                    .formatted(restarted.nextOffset - restarted.replayed, restarted.replayed));
         }
     }
 
     private void replay(Daybook daybook) {
-        try (LogReader changes = daybook.openReader("changes", StartPosition.offset(next))) {
+        try (LogReader changes = daybook.openReader("changes", StartPosition.offset(nextOffset))) {
             for (ReadRecord change : changes.toTail()) {
                 state[Integer.parseInt(change.text())]++;
-                next = change.offset() + 1;
+                nextOffset = change.offset() + 1;
                 replayed++;
             }
         }
     }
 
     private byte[] snapshot() {
-        ByteBuffer bytes = ByteBuffer.allocate(8 * (CELLS + 1)).putLong(next);
+        ByteBuffer bytes = ByteBuffer.allocate(8 * (CELLS + 1)).putLong(nextOffset);
         bytes.asLongBuffer().put(state);
         return bytes.array();
     }
@@ -62,7 +67,7 @@ public final class Snapshots {
     private void load(Daybook daybook) {
         try (LogReader snapshots = daybook.openReader("snapshots", StartPosition.last(1))) {
             ByteBuffer bytes = ByteBuffer.wrap(snapshots.iterator().next().value());
-            next = bytes.getLong();
+            nextOffset = bytes.getLong();
             bytes.asLongBuffer().get(state);
         }
     }

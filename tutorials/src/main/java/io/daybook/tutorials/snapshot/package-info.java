@@ -1,4 +1,4 @@
-/** Snapshots of a state machine as large records. */
+/** Tutorial 8: a state machine that restarts from a snapshot. */
 @NullMarked
 package io.daybook.tutorials.snapshot;
 

@@ -1,5 +1,6 @@
 package io.daybook.tutorials.tail;
 
+import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
@@ -7,16 +8,17 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.tutorials.AnotherProcess;
 import java.io.IOException;
 
-/** Appends in one process, and follows in another. */
+/** Appends to a stream in one process, and follows the stream in another. */
 public final class TailFromElsewhere {
     private TailFromElsewhere() {}
 
-    /** The process that follows. */
+    /** The second process, which prints each record as it arrives. */
     static final class Follower {
         public static void main(String... args) {
             try (Daybook daybook = Daybook.connect(args[0]);
                     LogReader reader = daybook.openReader("news")) {
-                for (ReadRecord record : reader) { // waits at the tail, and ends where the stream does
+                // Waits at the tail for new records, until the stream is sealed.
+for (ReadRecord record : reader) {
                     System.out.println("read " + record.text());
                 }
             }
@@ -28,13 +30,14 @@ public final class TailFromElsewhere {
             daybook.createIfMissing("news");
             Process follower = AnotherProcess.start(Follower.class, args[0]);
 
-            try (LogWriter writer = daybook.openWriter("news")) {
+            try (LogWriter writer = daybook.openWriter("news", WriterOptions.ORDERED)) {
                 for (int i = 1; i <= 5; i++) {
                     writer.append("item " + i);
                     System.out.println("appended item " + i);
                 }
             }
-            daybook.seal("news"); // the follower is told that nothing more will come
+            // Sealing the stream ends the loop of the follower.
+daybook.seal("news");
 
             follower.getInputStream().transferTo(System.out);
         }

@@ -1,4 +1,4 @@
-/** Two processes: one appends, the other follows. */
+/** Tutorial 2: one process appends to a stream, and another follows it. */
 @NullMarked
 package io.daybook.tutorials.tail;
 

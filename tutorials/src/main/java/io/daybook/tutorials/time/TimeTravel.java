@@ -1,5 +1,6 @@
 package io.daybook.tutorials.time;
 
+import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
@@ -7,7 +8,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import java.time.Instant;
 
-/** Reads a stream from a moment in the past on. */
+/** Starts a reader at a point in time. */
 public final class TimeTravel {
     private TimeTravel() {}
 
@@ -15,7 +16,7 @@ public final class TimeTravel {
         try (Daybook daybook = Daybook.connect(args[0])) {
             daybook.createIfMissing("temperatures");
             Instant moment = Instant.MAX;
-            try (LogWriter writer = daybook.openWriter("temperatures")) {
+            try (LogWriter writer = daybook.openWriter("temperatures", WriterOptions.ORDERED)) {
                 for (int i = 0; i < 300; i++) {
                     long time =
                             writer.append("%d degrees".formatted(15 + i % 10)).timestamp();
@@ -24,7 +25,8 @@ public final class TimeTravel {
             }
 
             try (LogReader reader = daybook.openReader("temperatures", StartPosition.time(moment))) {
-                ReadRecord first = reader.iterator().next(); // the first that was appended then or later
+                // The first record that was appended at or after that time.
+ReadRecord first = reader.iterator().next();
                 System.out.println("at %s it was %s, at offset %d"
                         .formatted(Instant.ofEpochMilli(first.timestamp()), first.text(), first.offset()));
             }

@@ -1,4 +1,4 @@
-/** Reading from a moment in the past. */
+/** Tutorial 7: starts a reader at a point in time. */
 @NullMarked
 package io.daybook.tutorials.time;
 

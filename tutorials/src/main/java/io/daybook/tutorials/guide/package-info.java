@@ -1,0 +1,5 @@
+/** The programs of the Java guide, docs/java.md. */
+@NullMarked
+package io.daybook.tutorials.guide;
+
+import org.jspecify.annotations.NullMarked;
