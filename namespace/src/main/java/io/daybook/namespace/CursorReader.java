@@ -1,8 +1,7 @@
 package io.daybook.namespace;
 
-import io.daybook.base.exec.LoopFuture;
-import org.jspecify.annotations.Nullable;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.LoopFuture;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.Records;
@@ -14,6 +13,7 @@ import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

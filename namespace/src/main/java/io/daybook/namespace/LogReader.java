@@ -1,14 +1,14 @@
 package io.daybook.namespace;
 
-import io.daybook.stream.PositionToken;
-import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamId;
 import static io.daybook.namespace.Waiting.await;
 
 import io.daybook.stream.LogStream;
+import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.Collections;
@@ -192,8 +192,6 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     public StreamReader async() {
         return reader;
     }
-
-    
 
     /**
      * Closes the reader, waits for pending commits and releases the cursor. Auto-commit does not commit the last record

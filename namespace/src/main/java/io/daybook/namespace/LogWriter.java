@@ -1,6 +1,5 @@
 package io.daybook.namespace;
 
-import org.jspecify.annotations.Nullable;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -14,6 +13,7 @@ import io.daybook.stream.WriterOptions;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A writer of one stream, with blocking and asynchronous appends. Records get consecutive offsets in the order of the

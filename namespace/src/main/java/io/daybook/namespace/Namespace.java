@@ -136,7 +136,11 @@ public interface Namespace extends AutoCloseable {
      * @return a future with the names in sorted order
      */
     default CompletableFuture<List<String>> list(String prefix, String after, int most) {
-        return list(prefix).thenApply(all -> all.stream().filter(name -> name.compareTo(after) > 0).limit(most).toList());
+        return list(prefix)
+                .thenApply(all -> all.stream()
+                        .filter(name -> name.compareTo(after) > 0)
+                        .limit(most)
+                        .toList());
     }
 
     /**

@@ -23,7 +23,9 @@ record RecoveringStream(LogStream delegate) implements LogStream {
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options) {
         return Waiting.map(
-                delegate.openWriter(options), writer -> new RecoveringWriter(delegate, writer, options), StreamWriter::close);
+                delegate.openWriter(options),
+                writer -> new RecoveringWriter(delegate, writer, options),
+                StreamWriter::close);
     }
 
     @Override

@@ -166,7 +166,8 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     private CompletableFuture<Void> endWith(CompletableFuture<Void> last) {
-        return Waiting.unwrapped(last.whenComplete((done, failure) -> end(failure)).copy());
+        return Waiting.unwrapped(
+                last.whenComplete((done, failure) -> end(failure)).copy());
     }
 
     @Override
@@ -331,9 +332,8 @@ final class RecoveringWriter implements StreamWriter {
                 .sorted(Comparator.comparingLong(AppendAttempt::firstOffset))
                 .toList();
         // Neither waits nor takes over: a process that has acquired the stream during the outage keeps it.
-        WriterOptions reopening = WriterOptions.DEFAULT
-                .withStopOnRefusal(options.stopOnRefusal())
-                .withOrdered(options.ordered());
+        WriterOptions reopening =
+                WriterOptions.DEFAULT.withStopOnRefusal(options.stopOnRefusal()).withOrdered(options.ordered());
         stream.openWriter(reopening)
                 .thenCompose(next -> {
                     replaceDelegate(next);

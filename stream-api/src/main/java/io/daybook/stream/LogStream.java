@@ -71,8 +71,8 @@ public interface LogStream {
     default CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
         return options.equals(ReaderOptions.DEFAULT)
                 ? openReader(start)
-                : CompletableFuture.failedFuture(
-                        new StreamException.Unsupported("this LogStream implementation cannot skip missing records", null));
+                : CompletableFuture.failedFuture(new StreamException.Unsupported(
+                        "this LogStream implementation cannot skip missing records", null));
     }
 
     /**

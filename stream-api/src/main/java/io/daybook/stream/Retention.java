@@ -24,7 +24,8 @@ public record Retention(Duration ageMax, DataSize sizeMax, boolean unread, DataS
     public Retention {
         Objects.requireNonNull(ageMax, "the age limit must not be null; use Duration.ZERO for no limit");
         Objects.requireNonNull(sizeMax, "the size limit must not be null; use 0 bytes for no limit");
-        Objects.requireNonNull(unreadSizeMax, "the size limit for unread records must not be null; use 0 bytes for no limit");
+        Objects.requireNonNull(
+                unreadSizeMax, "the size limit for unread records must not be null; use 0 bytes for no limit");
         Check.argument(
                 !ageMax.isNegative() && ageMax.compareTo(LONGEST) <= 0,
                 "records cannot be kept for %s: give 0 (no limit) to 100 years",

@@ -110,7 +110,8 @@ public record StartPosition(
      * @return the position
      */
     public static StartPosition cursor(String name) {
-        return new StartPosition(Kind.CURSOR, 0, null, Objects.requireNonNull(name, "the cursor name must not be null"));
+        return new StartPosition(
+                Kind.CURSOR, 0, null, Objects.requireNonNull(name, "the cursor name must not be null"));
     }
 
     /** The ways to specify a position. Each corresponds to the factory method with the same name. */

@@ -51,8 +51,7 @@ final class Registrations implements AutoCloseable {
                 return new Entry(bookie, readOnly, node.ephemeralOwner());
             }
         }
-        throw new IllegalStateException(
-                "bookie %s is running but not registered; its log says why".formatted(bookie));
+        throw new IllegalStateException("bookie %s is running but not registered; its log says why".formatted(bookie));
     }
 
     /** Waits until {@code bookie} is registered as read-only or as writable. */

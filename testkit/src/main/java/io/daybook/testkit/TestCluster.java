@@ -1,14 +1,12 @@
 package io.daybook.testkit;
 
-import java.util.Map;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.namespace.Daybook;
-import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.namespace.client.Namespaces;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**

@@ -10,12 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-// The example of docs/testkit.md, word for word.
 @DaybookTest(bookies = 4)
 class OrdersTest {
 
     @Test
-    void ordersOutliveABookie(Daybook daybook, TestCluster cluster) {
+    void ordersSurviveTheCrashOfABookie(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders", WriterOptions.ORDERED)) {
             writer.append("one");

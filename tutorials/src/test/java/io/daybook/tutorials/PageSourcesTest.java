@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 class PageSourcesTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String MARKER = "<!-- source:";
-    private static final Pattern BLOCK =
-            Pattern.compile("(<!-- source: ([^#\\s]+)(?:#(\\S+))? -->\n```java\n).*?^```", Pattern.DOTALL | Pattern.MULTILINE);
+    private static final Pattern BLOCK = Pattern.compile(
+            "(<!-- source: ([^#\\s]+)(?:#(\\S+))? -->\n```java\n).*?^```", Pattern.DOTALL | Pattern.MULTILINE);
 
     @Test
     void everyCodeBlockEqualsItsSource() throws IOException {
@@ -60,7 +60,8 @@ class PageSourcesTest {
         if (region == null) {
             return source.replaceFirst("^package .*\n\n", "").replaceAll("(?m)^ *// (end)?region\\b.*\n", "");
         }
-        Matcher lines = Pattern.compile("// region " + Pattern.quote(region) + "\n(.*?)\n *// endregion", Pattern.DOTALL)
+        Matcher lines = Pattern.compile(
+                        "// region " + Pattern.quote(region) + "\n(.*?)\n *// endregion", Pattern.DOTALL)
                 .matcher(source);
         assertThat(lines.find()).as("region %s exists in %s", region, file).isTrue();
         return lines.group(1).stripIndent() + "\n";

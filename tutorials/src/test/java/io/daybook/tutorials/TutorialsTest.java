@@ -1,17 +1,17 @@
 package io.daybook.tutorials;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.namespace.Daybook;
 import io.daybook.stream.StartPosition;
 import io.daybook.tutorials.consumer.ResumingConsumer;
+import io.daybook.tutorials.copy.ExactlyOnceCopy;
+import io.daybook.tutorials.first.FirstStream;
 import io.daybook.tutorials.guide.AsyncGreeting;
 import io.daybook.tutorials.guide.PaymentConsumer;
 import io.daybook.tutorials.guide.PaymentProducer;
 import io.daybook.tutorials.guide.Recipes;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.daybook.bookie.embedded.EmbeddedBookies;
-import io.daybook.tutorials.copy.ExactlyOnceCopy;
-import io.daybook.tutorials.first.FirstStream;
 import io.daybook.tutorials.keyvalue.SurviveKill;
 import io.daybook.tutorials.leader.FencedLeaders;
 import io.daybook.tutorials.retention.LetGo;
@@ -85,7 +85,14 @@ class TutorialsTest {
     @Test
     void aConsumerResumesAfterItsLastCommit() throws Exception {
         assertThat(run(ResumingConsumer::main))
-                .containsExactly("run 1: task 0", "run 1: task 1", "run 1: task 2", "run 2: task 2", "run 2: task 3", "run 2: task 4", "committed offset: 5");
+                .containsExactly(
+                        "run 1: task 0",
+                        "run 1: task 1",
+                        "run 1: task 2",
+                        "run 2: task 2",
+                        "run 2: task 3",
+                        "run 2: task 4",
+                        "committed offset: 5");
     }
 
     @Test
@@ -109,7 +116,14 @@ class TutorialsTest {
     @Test
     void theRecipesOfTheManualWork() throws Exception {
         assertThat(run(Recipes::main))
-                .containsExactly("invoice 0", "invoice 1", "invoice 2", "another writer was first; the tail is 3", "invoice 0", "invoice 1", "invoice 2");
+                .containsExactly(
+                        "invoice 0",
+                        "invoice 1",
+                        "invoice 2",
+                        "another writer was first; the tail is 3",
+                        "invoice 0",
+                        "invoice 1",
+                        "invoice 2");
     }
 
     @Test

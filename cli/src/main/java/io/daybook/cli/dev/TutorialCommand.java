@@ -4,6 +4,7 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.tutorials.consumer.ResumingConsumer;
 import io.daybook.tutorials.copy.ExactlyOnceCopy;
 import io.daybook.tutorials.first.FirstStream;
 import io.daybook.tutorials.keyvalue.SurviveKill;
@@ -41,7 +42,8 @@ public final class TutorialCommand implements Callable<Integer> {
             new Lesson("an exactly-once copy", ExactlyOnceCopy::main),
             new Lesson("truncation and retention", LetGo::main),
             new Lesson("time travel", TimeTravel::main),
-            new Lesson("snapshots of a state machine", Snapshots::main));
+            new Lesson("snapshots of a state machine", Snapshots::main),
+            new Lesson("a consumer with a cursor", ResumingConsumer::main));
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "N", description = "number of the tutorial")
     private @Nullable Integer number;

@@ -21,7 +21,9 @@ public final class ProxyClient implements NamespaceProvider {
      * @throws IllegalArgumentException if {@code uri} is malformed
      * @deprecated use {@link io.daybook.namespace.Daybook#connectAsync(String)}
      */
-    @Deprecated @SuppressWarnings("InlineMeSuggester") public static CompletableFuture<Namespace> connect(String uri) {
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public static CompletableFuture<Namespace> connect(String uri) {
         return connect(uri, ProxyClientConfig.DEFAULT);
     }
 
@@ -34,7 +36,9 @@ public final class ProxyClient implements NamespaceProvider {
      * @throws IllegalArgumentException if {@code uri} is malformed
      * @deprecated use {@link io.daybook.namespace.Daybook#connectAsync(String, Map)}
      */
-    @Deprecated @SuppressWarnings("InlineMeSuggester") public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
         return ProxyNamespace.connect(uri, config);
     }
 

@@ -44,7 +44,8 @@ class BothFormsContractTest extends ClientContract {
             assertThat(blocking.createIfMissing(name, StreamConfig.DEFAULT)).isFalse();
             assertThat(await(futures.createIfMissing(name, StreamConfig.DEFAULT)))
                     .isFalse();
-            assertThat(blocking.open(name).id()).isEqualTo(await(futures.open(name)).id());
+            assertThat(blocking.open(name).id())
+                    .isEqualTo(await(futures.open(name)).id());
             assertThatFailureOf(futures.createIfMissing("/")).isInstanceOf(StreamException.Invalid.class);
         }
     }

@@ -1,12 +1,12 @@
 package io.daybook.proxy.contract;
 
-import io.daybook.namespace.CursorReader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.daybook.base.Internal;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.namespace.CursorReader;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
@@ -39,7 +39,17 @@ class ContractCoverageTest {
 
     /** Default methods that are complete, because they only call other methods. */
     private static final Set<String> INHERITED = Set.of(
-            "Namespace.createIfMissing(String)", "Namespace.createIfMissing(String, StreamConfig)", "Namespace.seal(String)", "Namespace.openReader(String)", "Namespace.openReader(String, String)", "Namespace.openReader(String, String, ReaderOptions)", "Namespace.openReader(String, String, ConsumerOptions)", "Namespace.openWriter(String)", "StreamReader.next()", "StreamReader.publisher()", "StreamCursor.close()");
+            "Namespace.createIfMissing(String)",
+            "Namespace.createIfMissing(String, StreamConfig)",
+            "Namespace.seal(String)",
+            "Namespace.openReader(String)",
+            "Namespace.openReader(String, String)",
+            "Namespace.openReader(String, String, ReaderOptions)",
+            "Namespace.openReader(String, String, ConsumerOptions)",
+            "Namespace.openWriter(String)",
+            "StreamReader.next()",
+            "StreamReader.publisher()",
+            "StreamCursor.close()");
 
     /** The manual must explain each of these. */
     private static final Set<String> UNSUPPORTED = Set.of("Namespace.find(StreamId)", "Namespace.processes()");

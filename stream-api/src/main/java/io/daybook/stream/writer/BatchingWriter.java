@@ -1,7 +1,5 @@
 package io.daybook.stream.writer;
 
-import io.daybook.stream.OrderedMode;
-import io.daybook.stream.WriterOptions;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -9,12 +7,14 @@ import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.OrderedMode;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
+import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.EncodedRecords;

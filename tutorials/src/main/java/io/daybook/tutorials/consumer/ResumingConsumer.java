@@ -37,7 +37,8 @@ public final class ResumingConsumer {
                     reader.commit();
                 }
             }
-            System.out.println("committed offset: " + daybook.cursors("tasks").get(0).offset());
+            System.out.println(
+                    "committed offset: " + daybook.cursors("tasks").get(0).offset());
         }
     }
 }

@@ -1,12 +1,12 @@
 package io.daybook.tutorials.copy;
 
-import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.WriterOptions;
 import java.util.List;
 
 /** Copies a stream with a copier that crashes repeatedly. Each record is nevertheless copied exactly once. */
@@ -50,7 +50,7 @@ public final class ExactlyOnceCopy {
                     return false;
                 }
                 // Records after the last commit are delivered again. They get the same sequence number as before,
-// so the target stream does not store them twice.
+                // so the target stream does not store them twice.
                 copy.append(
                         List.of(order.content()),
                         AppendOptions.DEFAULT.withProducer(new ProducerSequence(COPIER, 0, order.offset())));

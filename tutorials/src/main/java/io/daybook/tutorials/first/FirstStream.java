@@ -1,10 +1,10 @@
 package io.daybook.tutorials.first;
 
-import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.WriterOptions;
 import java.util.List;
 
 /** Creates a stream, appends three records and reads them. */
@@ -18,7 +18,7 @@ public final class FirstStream {
             try (LogWriter writer = daybook.openWriter("greetings", WriterOptions.ORDERED)) {
                 for (String text : List.of("hello", "and", "goodbye")) {
                     // Returns when two of the three bookies have the record on disk.
-AppendResult result = writer.append(text);
+                    AppendResult result = writer.append(text);
                     System.out.println("stored '%s' at offset %d".formatted(text, result.firstOffset()));
                 }
             }

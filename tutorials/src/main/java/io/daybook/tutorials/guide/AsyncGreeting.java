@@ -26,10 +26,13 @@ public class AsyncGreeting {
     }
 
     private static CompletableFuture<Void> consume(Namespace namespace) {
-        return namespace.openReader("messages", "printer").thenCompose(reader -> reader.next()
-                // Printing can block, so it must not run on the I/O thread.
-                .thenAcceptAsync(records -> records.forEach(r -> System.out.println(r.offset() + ": " + r.text())))
-                .thenCompose(printed -> reader.commit())
-                .thenCompose(committed -> reader.release()));
+        return namespace
+                .openReader("messages", "printer")
+                .thenCompose(reader -> reader.next()
+                        // Printing can block, so it must not run on the I/O thread.
+                        .thenAcceptAsync(
+                                records -> records.forEach(r -> System.out.println(r.offset() + ": " + r.text())))
+                        .thenCompose(printed -> reader.commit())
+                        .thenCompose(committed -> reader.release()));
     }
 }

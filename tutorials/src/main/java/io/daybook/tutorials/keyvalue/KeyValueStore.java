@@ -29,8 +29,8 @@ final class KeyValueStore implements AutoCloseable {
 
     void put(String key, String value) {
         // The change becomes visible only after it is durable.
-log.append(LogRecord.of(value).withKey(key.getBytes(StandardCharsets.UTF_8)));
-values.put(key, value);
+        log.append(LogRecord.of(value).withKey(key.getBytes(StandardCharsets.UTF_8)));
+        values.put(key, value);
     }
 
     String get(String key) {

@@ -33,7 +33,7 @@ public final class SurviveKill {
                 acknowledged.add(output.readLine());
             }
             // The equivalent of kill -9.
-victim.toHandle().destroyForcibly();
+            victim.toHandle().destroyForcibly();
             output.lines().forEach(acknowledged::add);
         }
 
@@ -42,7 +42,8 @@ victim.toHandle().destroyForcibly();
             long found = acknowledged.stream()
                     .filter(key -> store.get(key).equals(key.replace("key", "value")))
                     .count();
-            System.out.println("%d puts were acknowledged, %d of them were recovered".formatted(acknowledged.size(), found));
+            System.out.println(
+                    "%d puts were acknowledged, %d of them were recovered".formatted(acknowledged.size(), found));
         }
     }
 }

@@ -18,9 +18,10 @@ public final class FencedLeaders {
     private record Leader(LogWriter log, long term) {
 
         static Leader elected(Daybook daybook, long term) {
-            LogWriter log = daybook.openWriter("commands", WriterOptions.takingOver().withOrdered(true));
+            LogWriter log =
+                    daybook.openWriter("commands", WriterOptions.takingOver().withOrdered(true));
             // From now on, the stream rejects appends with a smaller term, through any writer.
-log.fence(term);
+            log.fence(term);
             return new Leader(log, term);
         }
 
@@ -44,7 +45,7 @@ log.fence(term);
             }
             try {
                 // The old term is rejected even through the new leader's writer.
-new Leader(next.log(), 1).add(1_000);
+                new Leader(next.log(), 1).add(1_000);
             } catch (StreamException refused) {
                 System.out.println("its term was refused: " + refused.code());
             }

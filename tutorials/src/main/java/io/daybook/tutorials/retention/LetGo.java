@@ -1,6 +1,5 @@
 package io.daybook.tutorials.retention;
 
-import io.daybook.stream.WriterOptions;
 import io.daybook.base.config.DataSize;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
@@ -11,6 +10,7 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 
 /** Deletes old records, first by truncating the stream and then with a retention policy. */
@@ -40,7 +40,7 @@ public final class LetGo {
             }
 
             // From now on, a janitor truncates the stream automatically.
-Retention week = Retention.of(Duration.ofDays(7)).withSizeMax(DataSize.gibibytes(10));
+            Retention week = Retention.of(Duration.ofDays(7)).withSizeMax(DataSize.gibibytes(10));
             daybook.configure("events", config -> config.withRetention(week));
         }
     }

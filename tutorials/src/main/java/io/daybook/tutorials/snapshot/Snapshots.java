@@ -1,22 +1,22 @@
 package io.daybook.tutorials.snapshot;
 
-import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.WriterOptions;
 import java.nio.ByteBuffer;
 
 /** A state machine that starts from its last snapshot instead of from the beginning of its log. */
 public final class Snapshots {
     /** The size of the state. A snapshot of it is one record of 400 KB. */
-private static final int CELLS = 50_000;
+    private static final int CELLS = 50_000;
 
     private long[] state = new long[CELLS];
-    
-/** The offset of the first change that has not been applied to the state. */
-private long nextOffset;
+
+    /** The offset of the first change that has not been applied to the state. */
+    private long nextOffset;
 
     private int replayed;
 

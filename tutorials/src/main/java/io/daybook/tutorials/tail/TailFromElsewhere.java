@@ -1,10 +1,10 @@
 package io.daybook.tutorials.tail;
 
-import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.WriterOptions;
 import io.daybook.tutorials.AnotherProcess;
 import java.io.IOException;
 
@@ -18,7 +18,7 @@ public final class TailFromElsewhere {
             try (Daybook daybook = Daybook.connect(args[0]);
                     LogReader reader = daybook.openReader("news")) {
                 // Waits at the tail for new records, until the stream is sealed.
-for (ReadRecord record : reader) {
+                for (ReadRecord record : reader) {
                     System.out.println("read " + record.text());
                 }
             }
@@ -37,7 +37,7 @@ for (ReadRecord record : reader) {
                 }
             }
             // Sealing the stream ends the loop of the follower.
-daybook.seal("news");
+            daybook.seal("news");
 
             follower.getInputStream().transferTo(System.out);
         }

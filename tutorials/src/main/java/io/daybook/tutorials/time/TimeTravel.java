@@ -1,11 +1,11 @@
 package io.daybook.tutorials.time;
 
-import io.daybook.stream.WriterOptions;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.WriterOptions;
 import java.time.Instant;
 
 /** Starts a reader at a point in time. */
@@ -26,7 +26,7 @@ public final class TimeTravel {
 
             try (LogReader reader = daybook.openReader("temperatures", StartPosition.time(moment))) {
                 // The first record that was appended at or after that time.
-ReadRecord first = reader.iterator().next();
+                ReadRecord first = reader.iterator().next();
                 System.out.println("at %s it was %s, at offset %d"
                         .formatted(Instant.ofEpochMilli(first.timestamp()), first.text(), first.offset()));
             }

@@ -1,6 +1,5 @@
 package io.daybook.proxy.client;
 
-import io.daybook.stream.OrderedMode;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.client.WaitingAppends.Append;
 import io.daybook.proxy.client.WaitingAppends.Batch;
@@ -10,6 +9,7 @@ import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.OrderedMode;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -81,7 +81,12 @@ final class AppendPipeline {
     private boolean producerInherited;
 
     AppendPipeline(
-            ProxyPool pool, StreamCalls stream, StreamConfig config, IdleProducers idleProducers, boolean ordered, Listener listener) {
+            ProxyPool pool,
+            StreamCalls stream,
+            StreamConfig config,
+            IdleProducers idleProducers,
+            boolean ordered,
+            Listener listener) {
         this.ordered = ordered;
         this.pool = pool;
         this.stream = stream;

@@ -1,13 +1,12 @@
 package io.daybook.proxy.client;
 
-import io.daybook.stream.OrderedMode;
-import io.daybook.stream.WriterOptions;
 import io.daybook.base.exec.Promise;
 import io.daybook.proxy.client.WaitingAppends.Append;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.OrderedMode;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -15,6 +14,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
+import io.daybook.stream.WriterOptions;
 import io.daybook.stream.record.OpenBatch;
 import io.daybook.stream.record.RecordFormat;
 import java.util.ArrayDeque;

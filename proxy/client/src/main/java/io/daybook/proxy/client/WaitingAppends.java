@@ -1,6 +1,5 @@
 package io.daybook.proxy.client;
 
-import java.util.Objects;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.SecureEntropy;
@@ -16,6 +15,7 @@ import io.daybook.stream.record.EncodedRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
