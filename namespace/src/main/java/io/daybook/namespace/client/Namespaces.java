@@ -1,7 +1,5 @@
 package io.daybook.namespace.client;
 
-import io.daybook.base.config.ConfigSection;
-import io.daybook.base.config.ConfigTree;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
@@ -19,6 +17,7 @@ import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.transport.Buffers;
+import io.daybook.namespace.Daybook;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.metadata.CursorNodes;
@@ -34,7 +33,6 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.writer.StreamWriters;
-import io.daybook.stream.writer.WriterConfig;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,50 +40,77 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** Opens namespaces. */
+/**
+ * Assembles the direct client. Applications use {@link Daybook#connect} or {@link Daybook#connectAsync} instead. In a
+ * namespace that this class returns, {@code openWriter(name)} does not wait for another owner, and writers do not
+ * continue after an outage.
+ */
 public final class Namespaces {
     private Namespaces() {}
 
-    /** As {@link #connect(String, NamespaceConfig)}: the namespace {@code /daybook/default}, this process shown by its number. */
+    /**
+     * Connects to the namespace {@code default} with the default settings.
+     *
+     * @param uri the URI of the cluster, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}
+     * @return a future with the namespace; it fails with {@code Unavailable} if the cluster cannot be reached
+     * @throws IllegalArgumentException if {@code uri} is malformed
+     * @deprecated use {@link Daybook#connectAsync(String)}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public static CompletableFuture<Namespace> connect(String uri) {
-        return connect(uri, ownDefault());
+        return connect(uri, Map.of());
     }
 
     /**
-     * As {@link #connect(String)}, with settings as text of how streams and ledgers are written, placed and read, such as {@code Map.of("client.placement.policy",
-     * "rack-aware")} or {@link java.util.Properties}.
+     * Connects with settings.
      *
-     * @param settings as {@link ClientConfig#of} takes them, and those of {@code client.stream}; ConfigProblems names what is wrong with them
+     * @param uri the URI of the cluster, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}
+     * @param settings client settings, with the keys of the configuration file
+     * @return a future with the namespace; it fails with {@code Unavailable} if the cluster cannot be reached
+     * @throws IllegalArgumentException if {@code uri} is malformed
+     * @deprecated use {@link Daybook#connectAsync(String, Map)}
      */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public static CompletableFuture<Namespace> connect(String uri, Map<?, ?> settings) {
-        ConfigTree tree = ConfigTree.of("client settings", settings);
-        ConfigSection section = tree.section("client");
-        ClientConfig client = ClientConfig.from(section);
-        WriterConfig writer = WriterConfig.from(section.section("stream"));
-        tree.check();
-        return connect(uri, ownDefault().withWriter(writer), client);
+        return new ZooKeeperProvider().connect(uri, settings);
     }
 
-    /** As {@link #connect(String, NamespaceConfig, ClientConfig)}, with ledgers as {@link ClientConfig#DEFAULT} has them. */
+    /**
+     * Connects to a namespace, with the default configuration of the ledger client.
+     *
+     * @param uri the URI of the cluster, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}
+     * @param config the namespace, and the settings of its writers and readers
+     * @return a future with the namespace; it fails with {@code Unavailable} if the cluster cannot be reached
+     * @throws IllegalArgumentException if {@code uri} is malformed
+     * @deprecated use {@link Daybook#connectAsync(String, Map)}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public static CompletableFuture<Namespace> connect(String uri, NamespaceConfig config) {
         return connect(uri, config, ClientConfig.DEFAULT);
     }
 
     /**
-     * Connects to a cluster with a thread and sockets of the namespace's own, which {@link Namespace#close} ends too; for the rest as {@link
-     * #open(NamespaceConfig, Cluster, LedgerClient)}. Who has a ledger client already uses that one.
+     * Connects to a namespace. The namespace gets its own I/O thread and connections, which {@link Namespace#close}
+     * closes.
      *
-     * @param uri such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}; IllegalArgumentException if it is malformed
-     * @param client how the ledgers of streams are written, placed and read
-     * @return completes on that thread; fails with StreamException.Unavailable, leaving nothing behind, if no cluster answers there
+     * @param uri the URI of the cluster, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}
+     * @param config the namespace, and the settings of its writers and readers
+     * @param client the configuration of the ledger client
+     * @return a future with the namespace; it fails with {@code Unavailable} if the cluster cannot be reached
+     * @throws IllegalArgumentException if {@code uri} is malformed
+     * @deprecated use {@link Daybook#connectAsync(String, Map)}
      */
+    @Deprecated
     public static CompletableFuture<Namespace> connect(String uri, NamespaceConfig config, ClientConfig client) {
         Objects.requireNonNull(config, "a namespace needs a configuration, such as NamespaceConfig.DEFAULT");
         MetadataUri place = MetadataUri.parse(uri);
         Promise<Cluster> opened = Cluster.open(place, client);
         Loop loop = opened.loop();
         Promise<Namespace> connected = loop.promise();
-        // what is open so far, in the order of closing; on the loop only
+        // The resources that have been opened so far, in the order of closing. Confined to the loop.
         List<Runnable> parts = new ArrayList<>();
         opened.thenCompose(cluster -> {
                     parts.add(cluster::close);
@@ -97,7 +122,8 @@ public final class Namespaces {
                 .onComplete(
                         namespace -> {
                             if (!connected.complete(namespace)) {
-                                namespace.close(); // the caller gave up waiting
+                                // The caller has cancelled.
+                                namespace.close();
                             }
                         },
                         failure -> {
@@ -105,11 +131,6 @@ public final class Namespaces {
                             new Closing("a namespace that did not open", parts).close();
                         });
         return connected;
-    }
-
-    private static NamespaceConfig ownDefault() {
-        return NamespaceConfig.DEFAULT.withAddress(
-                "process " + ProcessHandle.current().pid());
     }
 
     private static StreamException unreachable(MetadataUri cluster, Throwable failure) {
@@ -122,19 +143,30 @@ public final class Namespaces {
     }
 
     /**
-     * Shows this process in the namespace and opens it, made on first use.
+     * Opens a namespace on an existing ledger client, and registers this process in it. The namespace is created on
+     * first use.
      *
-     * @param ledgers a client of {@code cluster}; both stay the caller's, to be closed after the namespace
-     * @return completes on a loop; fails with StreamException.Unavailable when the metadata store does not answer
+     * @param config the namespace, and the settings of its writers and readers
+     * @param cluster the connection to the cluster, which the caller closes after the namespace
+     * @param ledgers a client of {@code cluster}, which the caller closes after the namespace
+     * @return a future with the namespace; it fails with {@code Unavailable} if ZooKeeper does not respond
+     * @deprecated for applications; use {@link Daybook#connectAsync(String, Map)}
      */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public static CompletableFuture<Namespace> open(NamespaceConfig config, Cluster cluster, LedgerClient ledgers) {
         Objects.requireNonNull(cluster, "which cluster? It is null");
         return open(config, cluster, ledgers, List.of());
     }
 
     /**
-     * A janitor for the streams of a namespace, to be started, and closed before {@code ledgers} and {@code cluster}. It has no part in owning streams, and several may look
-     * after the same ones.
+     * Creates a janitor, which applies retention and frees the space of deleted records in one namespace. A janitor
+     * owns no streams, and several janitors may serve the same namespace.
+     *
+     * @param config the namespace
+     * @param cluster the connection to the cluster
+     * @param ledgers a client of {@code cluster}
+     * @return a future with the janitor, which the caller starts, and closes before {@code ledgers} and {@code cluster}
      */
     public static CompletableFuture<Janitor> lookAfter(NamespaceConfig config, Cluster cluster, LedgerClient ledgers) {
         // Rejects an invalid path before anything is read.
@@ -176,26 +208,35 @@ public final class Namespaces {
     }
 
     /**
-     * As {@link #open(NamespaceConfig, Cluster, LedgerClient)}, over parts of the caller's making, to be closed after the namespace.
+     * Opens a namespace on components that the caller provides, and closes after the namespace.
      *
+     * @param config the namespace, and the settings of its writers and readers
      * @param store a {@link SameClusterStore}; with any other store the namespace is not bound to its cluster, so the
      *     caller must ensure that no other cluster uses the same stream root
-     * @param loops those of {@code ledgers}, so that a stream and its ledgers share one
+     * @param ledgers the ledger client
+     * @param loops the loops of {@code ledgers}, so that a stream and its ledgers share one
+     * @param entropy the source of random ids
+     * @param clock the clock for timestamps
+     * @return a future with the namespace
+     * @deprecated for applications; use {@link Daybook#connectAsync(String, Map)}
      */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public static CompletableFuture<Namespace> open(
             NamespaceConfig config, MetaStore store, LedgerClient ledgers, Loops loops, Entropy entropy, Clock clock) {
         return open(config, store, ledgers, loops, entropy, clock, Buffers.POOL, List.of());
     }
 
     /**
-     * As {@link #open(NamespaceConfig, MetaStore, LedgerClient, Loops, Entropy, Clock)}.
+     * Opens a namespace on components that the caller provides, including a buffer allocator.
      *
-     * @param probe means nothing
-     * @param allocator where batches are filled
-     * @deprecated use the one without {@code probe} and {@code allocator}
+     * @param probe not used
+     * @param allocator allocates the buffers of batches
+     * @return a future with the namespace
+     * @deprecated for applications; use {@link Daybook#connectAsync(String, Map)}
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // the allocator counts
+    @SuppressWarnings("InlineMeSuggester")
     public static CompletableFuture<Namespace> open(
             NamespaceConfig config,
             MetaStore store,
@@ -208,7 +249,7 @@ public final class Namespaces {
         return open(config, store, ledgers, loops, entropy, clock, allocator, List.of());
     }
 
-    /** @param closeAfter what is closed after the namespace, in this order */
+    /** Opens a namespace that runs the {@code closeAfter} actions, in order, after it has closed itself. */
     private static CompletableFuture<Namespace> open(
             NamespaceConfig config,
             MetaStore store,
