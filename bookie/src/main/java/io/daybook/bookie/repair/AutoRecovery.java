@@ -133,19 +133,19 @@ public final class AutoRecovery implements AutoCloseable {
 
     private Promise<Void> open() {
         return RepairAccess.open(ClientConfig.DEFAULT, cluster, store, transport, loop, entropy)
-                .thenCompose(opened -> new RepairMarks(
-                                opened.store(), opened.store().cluster())
-                        .prepare(loop)
-                        .whenComplete((ready, failure) -> {
-                            if (failure != null || startup.isClosed()) {
-                                opened.close();
-                            } else {
-                                startServices(opened);
-                            }
-                        }));
+                .thenCompose(opened -> {
+                    Promise<Void> prepared =
+                            new RepairMarks(opened.store(), opened.store().cluster()).prepare(loop);
+                    prepared.onComplete(done -> startServices(opened), failure -> opened.close());
+                    return prepared;
+                });
     }
 
     private void startServices(RepairAccess opened) {
+        if (startup.isClosed()) {
+            opened.close();
+            return;
+        }
         startup.close();
         access = opened;
         downBookies = new DownBookiesGauge(opened.registry(), metrics.downBookies, loop);

@@ -51,7 +51,7 @@ public final class CopyAudit {
      * @param entries the number of entries in sealed fragments
      * @param missing the number of missing copies, for each bookie that lacks some
      * @param damaged the number of copies that are listed but not returned intact, for each bookie that has some
-     * @param silent the bookies whose copies could not be checked, each with the reason
+     * @param unchecked the bookies whose copies could not be checked, each with the reason
      * @param suspect those of the unchecked bookies that report that they may have lost entries
      */
     public record Copies(
@@ -59,19 +59,19 @@ public final class CopyAudit {
             long entries,
             SortedMap<BookieId, Long> missing,
             SortedMap<BookieId, Long> damaged,
-            SortedMap<BookieId, String> silent,
+            SortedMap<BookieId, String> unchecked,
             SortedSet<BookieId> suspect) {
 
         public Copies {
             missing = Collections.unmodifiableSortedMap(new TreeMap<>(missing));
             damaged = Collections.unmodifiableSortedMap(new TreeMap<>(damaged));
-            silent = Collections.unmodifiableSortedMap(new TreeMap<>(silent));
+            unchecked = Collections.unmodifiableSortedMap(new TreeMap<>(unchecked));
             suspect = Collections.unmodifiableSortedSet(new TreeSet<>(suspect));
         }
 
         /** Returns whether every copy is known to exist. */
-        public boolean whole() {
-            return missing.isEmpty() && damaged.isEmpty() && silent.isEmpty();
+        public boolean isComplete() {
+            return missing.isEmpty() && damaged.isEmpty() && unchecked.isEmpty();
         }
 
         /** Returns the bookies that lack copies or are suspect. */
@@ -95,7 +95,7 @@ public final class CopyAudit {
      *
      * @param certain false if the metadata of some ledgers is unreadable, so that they may be on the bookie too
      */
-    public record Named(List<LedgerId> ledgers, boolean certain) {}
+    public record BookieLedgers(List<LedgerId> ledgers, boolean certain) {}
 
     /** Compares the bookies' lists of entries, without reading entries. Completes with null for a deleted ledger. */
     public Promise<@Nullable Copies> of(LedgerId ledger) {
@@ -108,12 +108,12 @@ public final class CopyAudit {
      * @param partsOnly whether to skip bookies that would list a large ledger in a single response
      */
     Promise<@Nullable Copies> of(LedgerId ledger, boolean partsOnly) {
-        return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).list(partsOnly), Copies::whole);
+        return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).list(partsOnly), Copies::isComplete);
     }
 
     /** Reads every copy of every entry and verifies its checksum. Completes with null for a deleted ledger. */
     public Promise<@Nullable Copies> verify(LedgerId ledger) {
-        return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).verify(), Copies::whole);
+        return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).verify(), Copies::isComplete);
     }
 
     /**
@@ -146,7 +146,7 @@ public final class CopyAudit {
     }
 
     /** Finds the ledgers whose metadata lists {@code bookie}. */
-    public Promise<Named> naming(BookieId bookie) {
+    public Promise<BookieLedgers> ledgersOn(BookieId bookie) {
         return Async.on(loop, () -> {
             LedgersByBookie all = new LedgersByBookie(client.metadata(), loop);
             List<LedgerId> found = new ArrayList<>();
@@ -156,7 +156,7 @@ public final class CopyAudit {
                         }
                         return loop.completed(true);
                     })
-                    .thenApply(done -> new Named(found, !all.hasUnreadable()));
+                    .thenApply(done -> new BookieLedgers(found, !all.hasUnreadable()));
         });
     }
 

@@ -116,7 +116,7 @@ final class CopyPatrol {
 
     private Promise<Void> check(LedgerId ledger) {
         return audit.of(ledger, true).thenCompose(copies -> {
-            if (copies == null || copies.whole()) {
+            if (copies == null || copies.isComplete()) {
                 complete.add(ledger.value());
                 return loop.completed(null);
             }

@@ -148,37 +148,58 @@ public final class Drain {
             markedNanos = loop.clock().nanos();
         }
         examples = new TreeMap<>();
-        int[] counts = {0, 0, 0};
-        long[] bytes = {0};
-        @Nullable LedgerId[] openLedger = {null};
+        Totals totals = new Totals();
         return ledgers.refresh((ledger, metadata) -> loop.completed(true))
-                .thenCompose(read -> ledgers.forEachLedgerOn(
+                .thenCompose(refreshed -> ledgers.forEachLedgerOn(
                         bookie,
                         (ledger, metadata) -> {
-                            counts[0]++;
-                            if (examples.size() < MAX_EXAMPLES) {
-                                examples.put(ledger, metadata);
-                            }
-                            if (!metadata.closed()) {
-                                counts[1]++;
-                                openLedger[0] = ledger;
-                            }
-                            counts[2] =
-                                    Math.max(counts[2], metadata.replication().ensemble());
-                            bytes[0] += metadata.closed() ? metadata.length() : 0;
-                            if (dryRun || marked.contains(ledger.value()) || !isMovable(metadata)) {
-                                return loop.completed(true);
-                            }
-                            if (metadata.closed()) {
-                                marked.add(ledger.value());
-                            }
-                            long now = loop.clock().millis();
-                            return marks.add(ledger, List.of(bookie), reason, now, loop)
-                                    .thenApply(done -> true);
+                            totals.add(ledger, metadata);
+                            return dryRun ? loop.completed(true) : mark(ledger, metadata);
                         },
                         () -> true))
-                .thenApply(all -> new Remaining(
-                        counts[0], counts[1], bytes[0], counts[2], !ledgers.hasUnreadable(), openLedger[0]));
+                .thenApply(done -> new Remaining(
+                        totals.ledgers,
+                        totals.open,
+                        totals.bytes,
+                        totals.maxEnsemble,
+                        !ledgers.hasUnreadable(),
+                        totals.openLedger));
+    }
+
+    private Promise<Boolean> mark(LedgerId ledger, LedgerMetadata metadata) {
+        if (marked.contains(ledger.value()) || !isMovable(metadata)) {
+            return loop.completed(true);
+        }
+        if (metadata.closed()) {
+            marked.add(ledger.value());
+        }
+        return marks.add(ledger, List.of(bookie), reason, loop.clock().millis(), loop)
+                .thenApply(done -> true);
+    }
+
+    /** Adds up the ledgers that one step finds on the bookie, and keeps the first few as examples. */
+    private final class Totals {
+        int ledgers;
+        int open;
+        long bytes;
+        int maxEnsemble;
+
+        @Nullable
+        LedgerId openLedger;
+
+        void add(LedgerId ledger, LedgerMetadata metadata) {
+            ledgers++;
+            maxEnsemble = Math.max(maxEnsemble, metadata.replication().ensemble());
+            if (metadata.closed()) {
+                bytes += metadata.length();
+            } else {
+                open++;
+                openLedger = ledger;
+            }
+            if (examples.size() < MAX_EXAMPLES) {
+                examples.put(ledger, metadata);
+            }
+        }
     }
 
     /**

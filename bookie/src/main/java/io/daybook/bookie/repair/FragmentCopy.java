@@ -198,7 +198,7 @@ final class FragmentCopy {
         if (end == last && unreadable.tooMany(entriesInFlight.isEmpty() ? next : entriesInFlight.first())) {
             end = next - 1;
             if (end < last) {
-                unreadable.stoppedEarly();
+                unreadable.markStoppedEarly();
             }
         }
     }

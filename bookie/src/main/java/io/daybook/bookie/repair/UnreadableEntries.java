@@ -89,7 +89,7 @@ final class UnreadableEntries {
     }
 
     /** Records that the copy stopped early, so the entries after the last unreadable one were not all checked. */
-    void stoppedEarly() {
+    void markStoppedEarly() {
         stoppedEarly = true;
     }
 
@@ -121,44 +121,47 @@ final class UnreadableEntries {
         List<Fragment> pieces = new ArrayList<>();
         List<Fragment> waiting = new ArrayList<>();
         long next = fragment.firstEntry();
-        for (Map.Entry<Long, Long> range : kept(fragment, last, replacements).entrySet()) {
+        for (Map.Entry<Long, Long> range :
+                unchangedRanges(fragment, last, replacements).entrySet()) {
             if (range.getKey() > next) {
-                pieces.add(with(replacements, fragment, next));
+                pieces.add(replaced(replacements, fragment, next));
             }
             SortedMap<Integer, BookieId> empty = new TreeMap<>(replacements);
             empty.keySet().removeIf(slot -> replication.held(slot, range.getKey(), range.getValue() + 1) > 0);
-            waiting.add(with(empty, fragment, range.getKey()));
+            waiting.add(replaced(empty, fragment, range.getKey()));
             pieces.add(waiting.get(waiting.size() - 1));
             next = range.getValue() + 1;
         }
         if (next <= last || pieces.isEmpty()) {
-            pieces.add(with(replacements, fragment, next));
+            pieces.add(replaced(replacements, fragment, next));
         }
         return new Split(pieces, waiting);
     }
 
     /** Returns the ranges that keep the old ensemble, as a map from first to last entry. */
-    private SortedMap<Long, Long> kept(Fragment fragment, long last, SortedMap<Integer, BookieId> replacements) {
-        SortedMap<Long, Long> kept = new TreeMap<>();
+    private SortedMap<Long, Long> unchangedRanges(
+            Fragment fragment, long last, SortedMap<Integer, BookieId> replacements) {
+        SortedMap<Long, Long> unchangedRanges = new TreeMap<>();
         for (Map.Entry<Long, Long> range : ranges.lastByFirst().entrySet()) {
-            kept.put(range.getKey(), range.getValue());
-            if (kept.size() == maxRanges) {
+            unchangedRanges.put(range.getKey(), range.getValue());
+            if (unchangedRanges.size() == maxRanges) {
                 break;
             }
         }
-        if (kept.isEmpty()) {
-            return kept;
+        if (unchangedRanges.isEmpty()) {
+            return unchangedRanges;
         }
-        boolean keepsRest = stoppedEarly || kept.size() < ranges.lastByFirst().size();
+        boolean keepsRest =
+                stoppedEarly || unchangedRanges.size() < ranges.lastByFirst().size();
         if (keepsRest) {
-            kept.put(kept.lastKey(), last);
+            unchangedRanges.put(unchangedRanges.lastKey(), last);
         }
         boolean keepsAll = replacements.isEmpty()
-                || keepsRest && kept.lastKey() - fragment.firstEntry() < MIN_ENTRIES_BEFORE_SPLIT;
-        return keepsAll ? new TreeMap<>(Map.of(fragment.firstEntry(), last)) : kept;
+                || keepsRest && unchangedRanges.lastKey() - fragment.firstEntry() < MIN_ENTRIES_BEFORE_SPLIT;
+        return keepsAll ? new TreeMap<>(Map.of(fragment.firstEntry(), last)) : unchangedRanges;
     }
 
-    private static Fragment with(SortedMap<Integer, BookieId> replacements, Fragment fragment, long first) {
+    private static Fragment replaced(SortedMap<Integer, BookieId> replacements, Fragment fragment, long first) {
         List<BookieId> bookies = new ArrayList<>(fragment.bookies());
         replacements.forEach(bookies::set);
         return new Fragment(first, bookies);

@@ -55,7 +55,7 @@ final class AutoRecoveryTest {
 
             bench.repair(new BookieId("one"));
 
-            bench.until(() -> audit.of(ledger).thenApply(CopyAudit.Copies::whole));
+            bench.until(() -> audit.of(ledger).thenApply(CopyAudit.Copies::isComplete));
             assertThat(bench.copies(ledger)).isEqualTo(21);
         }
     }

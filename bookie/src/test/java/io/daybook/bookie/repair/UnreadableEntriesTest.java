@@ -63,7 +63,7 @@ final class UnreadableEntriesTest {
             unreadable.add(i, "b2 is damaged");
         }
         assertThat(unreadable.tooMany(1_001)).isTrue();
-        unreadable.stoppedEarly();
+        unreadable.markStoppedEarly();
 
         UnreadableEntries.Split split = unreadable.split(FRAGMENT, 99_999, new TreeMap<>(Map.of(0, FRESH)));
         assertThat(split.pieces()).containsExactly(FRAGMENT);

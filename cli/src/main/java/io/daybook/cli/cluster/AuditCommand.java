@@ -181,7 +181,7 @@ public final class AuditCommand extends ConnectedCommand {
                         entries += found.entries();
                         addRows(table, found);
                         marked += repair && audit.requestRepair(found).join() ? 1 : 0;
-                        underReplicated += found.whole() ? 0 : 1;
+                        underReplicated += found.isComplete() ? 0 : 1;
                     }
                 } catch (CompletionException failure) {
                     if (!(Futures.cause(failure) instanceof MalformedMetadataException malformed)) {
@@ -207,7 +207,7 @@ public final class AuditCommand extends ConnectedCommand {
         LedgerId ledger = found.ledger();
         found.missing().forEach((bookie, count) -> addRow(table, ledger, bookie.value(), count, ""));
         found.damaged().forEach((bookie, count) -> addRow(table, ledger, bookie.value(), count, "has damaged copies"));
-        found.silent().forEach((bookie, problem) -> addRow(table, ledger, bookie.value(), "", problem));
+        found.unchecked().forEach((bookie, problem) -> addRow(table, ledger, bookie.value(), "", problem));
     }
 
     private static void addRow(

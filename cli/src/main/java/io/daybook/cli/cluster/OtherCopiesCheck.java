@@ -34,7 +34,7 @@ public final class OtherCopiesCheck {
      */
     public static void verifyBookie(RepairAccess access, BookieId bookie, OutputOptions output, String lossAdvice) {
         CopyAudit audit = new CopyAudit(access);
-        CopyAudit.Named named = audit.naming(bookie).join();
+        CopyAudit.BookieLedgers named = audit.ledgersOn(bookie).join();
         int failed = search(access, named.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
         if (failed > 0) {
             throw new CommandFailure(

@@ -191,7 +191,7 @@ final class DamagedDiskRepairTest {
         world.runFor(Duration.ofSeconds(1));
         cluster.repair(LOST_AFTER);
         world.runFor(Duration.ofSeconds(2));
-        assertThat(verify(ledger).whole()).isTrue();
+        assertThat(verify(ledger).isComplete()).isTrue();
     }
 
     @Test
@@ -200,10 +200,10 @@ final class DamagedDiskRepairTest {
         cluster.repair(LOST_AFTER);
         rot(D1);
 
-        assertThat(verify(ledger).whole()).isFalse();
+        assertThat(verify(ledger).isComplete()).isFalse();
         world.runFor(SOON);
 
-        assertThat(verify(ledger).whole()).isTrue();
+        assertThat(verify(ledger).isComplete()).isTrue();
         assertThat(risks().isEmpty()).isTrue();
     }
 
@@ -213,7 +213,7 @@ final class DamagedDiskRepairTest {
         assertThat(scrub(D1))
                 .extracting(ScrubState::phase, ScrubState::entries, ScrubState::damaged)
                 .containsExactly(ScrubState.Phase.DONE, 5L, List.of());
-        assertThat(verify(ledger).whole()).isTrue();
+        assertThat(verify(ledger).isComplete()).isTrue();
         rot(D1);
 
         assertThat(scrub(D1).damaged()).containsExactly(ledger);
@@ -269,7 +269,7 @@ final class DamagedDiskRepairTest {
         cluster.repair(LOST_AFTER);
         world.runFor(Duration.ofMinutes(2));
         assertThat(risks().isEmpty()).isTrue();
-        assertThat(verify(ledger).whole()).isTrue();
+        assertThat(verify(ledger).isComplete()).isTrue();
     }
 
     @Test

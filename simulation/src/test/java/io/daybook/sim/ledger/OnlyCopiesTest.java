@@ -59,7 +59,8 @@ final class OnlyCopiesTest {
         cluster.world.runFor(Duration.ofMinutes(1));
 
         assertThat(onlyOn(LOST, ledger)).isEmpty();
-        assertThat(cluster.world.await(audit.naming(LOST))).isEqualTo(new CopyAudit.Named(List.of(ledger), true));
+        assertThat(cluster.world.await(audit.ledgersOn(LOST)))
+                .isEqualTo(new CopyAudit.BookieLedgers(List.of(ledger), true));
     }
 
     @Test

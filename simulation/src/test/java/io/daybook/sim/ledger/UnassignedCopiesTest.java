@@ -57,7 +57,7 @@ final class UnassignedCopiesTest {
         assertThat(cluster.world.await(copies.reassign(ledger, holders))).isTrue();
         assertThat(lastCopies(ledger, holders)).isEmpty();
         assertThat(DamagedEntries.of(cluster.record(ledger))).isEmpty();
-        assertThat(cluster.world.await(new CopyAudit(access).verify(ledger)).whole())
+        assertThat(cluster.world.await(new CopyAudit(access).verify(ledger)).isComplete())
                 .isTrue();
     }
 
