@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One wrong clock deletes nothing early, expires no producer, and does not distort later timestamps. */
+/** Tests that one wrong clock does not delete records early, expire producers, or distort later timestamps. */
 final class ClockSkewTest {
     private static final Duration AGE = Duration.ofMinutes(30);
     private static final Duration FAR = Duration.ofDays(400);
@@ -71,7 +71,7 @@ final class ClockSkewTest {
         return namespace;
     }
 
-    /** Appends one record of producer 7 with a writer of its own. */
+    /** Appends one record as producer 7, using a new writer. */
     private AppendResult produce(Namespace namespace, long sequence) {
         StreamWriter writer = world.await(namespace.openWriter("s"));
         AppendResult result = world.await(writer.append(
@@ -124,7 +124,7 @@ final class ClockSkewTest {
     void recordsAppendedAfterASuspensionDoNotExpireEarly() {
         Namespace writer = createStream("writer");
         produce(writer, 0);
-        // To a suspended machine, all wall clocks seem to step together.
+        // After a machine has been suspended, all wall clocks appear to have jumped ahead together.
         List.of("writer", "store", "janitor", "observer").forEach(machine -> step(machine, FAR));
 
         produce(writer, 1);

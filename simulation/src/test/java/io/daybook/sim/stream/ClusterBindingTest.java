@@ -20,7 +20,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import org.junit.jupiter.api.Test;
 
-/** Two clusters, each with ledgers of its own, that share a metadata store and the default stream root. */
+/** Tests two clusters that have separate ledgers, but share a metadata store and the default stream root. */
 class ClusterBindingTest {
     private final StreamWorld world = new StreamWorld(3);
     private final TestedCluster production = new TestedCluster("production", world.ledgers);

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Fences, barriers and seals. */
+/** Tests the control operations of a writer: fences, barriers and seals. */
 class ControlTest {
     private final StreamWorld world = new StreamWorld(3);
     private final Namespace namespace = world.process("a");
@@ -61,7 +61,8 @@ class ControlTest {
         StreamWriter next = world.await(namespace.openWriter("s"));
         assertThatThrownBy(() -> world.await(append(next, "of 4", 4)))
                 .isInstanceOf(StreamException.FenceRejected.class);
-        world.await(next.fence(6)); // and nothing else: its segment has no records
+        // The fence is this writer's only write, so its segment has no records.
+        world.await(next.fence(6));
         world.await(next.close());
         StreamWriter last = world.await(namespace.openWriter("s"));
         assertThatThrownBy(() -> world.await(append(last, "of 5", 5)))
@@ -118,7 +119,8 @@ class ControlTest {
 
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
         assertThat(world.await(reader.next()).endOfStream()).isTrue();
-        world.await(writer.seal()); // it is
+        // Sealing a sealed stream succeeds.
+        world.await(writer.seal());
     }
 
     @Test

@@ -21,19 +21,24 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Stops a process right after its n-th write to metadata or to a ledger, for every n from taking a stream over to giving it back. Another process takes over:
- * nothing acknowledged is missing, nothing is there twice, and the chain of segments has no gap.
+ * Crashes a process right after its n-th write to metadata or to a ledger, for every n between taking a stream over and
+ * releasing it. Another process then takes over. No acknowledged record may be missing or duplicated, and the segments
+ * must have no gap.
  */
 class CrashPointTest {
     private static final StreamConfig SMALL =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
-    private static final int BEFORE = 10; // records of the first owner
-    private static final int ALL = 60; // with those of the second, which rolls twice
+    // The number of records that the first owner writes.
+    private static final int BEFORE = 10;
+    // The total number of records, including those of the second owner, which rolls twice.
+    private static final int ALL = 60;
 
     private StreamWorld world;
     private final List<CompletableFuture<AppendResult>> results = new ArrayList<>();
-    private int writesLeft; // until the process stops
-    private int breaksAt = -1; // the ledger fails under this record
+    // The number of writes until the process crashes.
+    private int writesLeft;
+    // The index of the record during which the ledger fails, or -1.
+    private int breaksAt = -1;
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
@@ -58,7 +63,10 @@ class CrashPointTest {
         assertThat(stops).as("writes of the process").isGreaterThan(ALL - BEFORE);
     }
 
-    /** A process stops after each of its writes while it truncates or deletes a stream that another one writes; a third one does it again. */
+    /**
+     * Crashes a process after each of its writes while it truncates or deletes a stream that another process is
+     * writing. A third process then repeats the operation.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void whatAnOperatorBeganAnotherFinishes(boolean delete) {
@@ -90,7 +98,8 @@ class CrashPointTest {
         Namespace next = world.process("next");
         world.janitor();
         if (delete) {
-            next.delete("s"); // fails if the name is gone, which is all the same
+            // This fails if the first attempt has already removed the name, which is fine.
+            next.delete("s");
             world.world.runFor(Duration.ofHours(3));
             assertThat(world.ledgers.ids()).as("stopped after write %d", writes).isEmpty();
         } else {
@@ -101,7 +110,7 @@ class CrashPointTest {
         return stopped;
     }
 
-    /** False if the process had less than {@code writes} to do. */
+    /** Returns false if the process finished with fewer than {@code writes} writes, and so did not crash. */
     private boolean stopsAfter(int writes, long seed) {
         world = new StreamWorld(seed);
         results.clear();
@@ -155,7 +164,8 @@ class CrashPointTest {
                 assertThat(offset).as(where).isGreaterThan(i);
             }
         }
-        for (int i = 0; i < offset; i++) { // what was not acknowledged may be there, but in its place
+        for (int i = 0; i < offset; i++) {
+            // Unacknowledged records may be present, but only at their correct offsets.
             assertThat(all.get(i).value()).as(where).isEqualTo(record(i).value());
         }
         assertThat(all.get((int) offset).text()).as(where).isEqualTo("after");

@@ -21,7 +21,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The cost of commits, and how the holder of a cursor learns that it has lost it. */
+/** Tests the cost of commits, and how the holder of a cursor learns that it has lost the cursor. */
 class CursorCommitTest {
     /** No heartbeat is due during a test, so only the watch can report a loss. */
     private static final CursorOptions IDLE = CursorOptions.DEFAULT.withLease(Duration.ofHours(1));

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the holder of a cursor does when its node cannot be read. */
+/** Tests the holder of a cursor whose node cannot be read. */
 class CursorTroubleTest {
     private final StreamWorld world = new StreamWorld(7);
     private final Namespace namespace = world.process("a");

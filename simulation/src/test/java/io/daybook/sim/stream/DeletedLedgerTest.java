@@ -20,7 +20,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A stream of three segments with one record each, the last one open, of which an operator deletes a ledger. */
+/**
+ * Tests a stream after an operator has deleted one of its ledgers. The stream has three segments with one record each,
+ * and the last segment is open.
+ */
 class DeletedLedgerTest {
     private static final Duration WAIT = Duration.ofSeconds(2);
 

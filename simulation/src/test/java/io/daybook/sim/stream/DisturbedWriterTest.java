@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A writer that is disturbed from outside or by a bug continues or releases its stream, and harms no other stream. */
+/**
+ * Tests that a writer which is disrupted by another process or by a bug either continues or releases its stream, and
+ * does not affect other streams.
+ */
 class DisturbedWriterTest {
     /** Longer than the interval between two renewals of the owner's lease. */
     private static final Duration RENEWAL = Duration.ofMinutes(3);

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Records that come encoded are like any others, and batches can be read as they are stored. */
+/** Tests appends of records that the client has already encoded, and reads of batches in their stored form. */
 class EncodedAppendsTest {
     private final StreamWorld world = new StreamWorld(11);
     private final Namespace namespace = world.process("a");

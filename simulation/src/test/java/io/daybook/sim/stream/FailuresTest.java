@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the users of a stream see when something around them fails. */
+/** Tests what the writers and readers of a stream observe when ledgers, metadata, clocks or other processes fail. */
 class FailuresTest {
     private static final StreamConfig SMALL =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
@@ -90,7 +90,8 @@ class FailuresTest {
             }
         }
         assertThat(appended).isEqualTo(1);
-        world.world.runFor(Duration.ofSeconds(1)); // until readers elsewhere may see it
+        // Waits until the record is visible to readers in other processes.
+        world.world.runFor(Duration.ofSeconds(1));
         assertThat(world.readAll(namespace, "s")).hasSize(6);
     }
 
@@ -177,7 +178,10 @@ class FailuresTest {
         assertThat(world.readAll(other, "s")).hasSize(30);
     }
 
-    /** However far it is, and although its first attempt to list a new segment is refused, since another process has changed the record: what the record lists is there. */
+    /**
+     * The writer is aborted at every stage of a roll, while its first attempt to add a segment conflicts with a
+     * metadata change by another process. Every ledger that the metadata lists afterwards must exist.
+     */
     @Test
     void aWriterThatIsAbortedWhileItRollsLeavesAStreamThatCanBeWritten() {
         for (int moment = 0; moment < 400; moment++) {

@@ -25,14 +25,16 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Followers stay within the proxy's budgets, and miss nothing when they have to wait. */
+/**
+ * Tests that followers stay within the proxy's memory budgets, and miss no records when they have to wait for memory.
+ */
 class FollowerMemoryTest {
     private static final Duration LONG = Duration.ofMinutes(5);
 
     private final StreamWorld world = new StreamWorld(3);
     private final Namespace reading = world.process("b");
     private final Loop loop = world.world.node("b").loop("proxy");
-    // Enough for two readers.
+    // This budget is enough for two private readers.
     private final ProxyMemory memory = ProxyMemory.of(DataSize.mebibytes(12), loop.clock());
     private final SharedTails tails = new SharedTails(reading, loop, memory);
     private StreamWriter writer;

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** How the janitor handles failures and shutdown. {@link TruncationTest} covers what it deletes, and when. */
+/** Tests how the janitor handles failures and shutdown. {@link TruncationTest} covers what it deletes, and when. */
 final class JanitorTest {
     private static final Duration LONGER_THAN_ALL_DELAYS = Duration.ofHours(2);
 

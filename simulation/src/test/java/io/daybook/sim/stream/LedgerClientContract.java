@@ -22,7 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** What streams rely on (LS1 to LS11), for the real client and for its twin. */
+/**
+ * The guarantees of a ledger client on which streams rely (LS1 to LS11). Both the real client and the simulated one
+ * must pass these tests.
+ */
 abstract class LedgerClientContract {
 
     abstract LedgerClient client();
@@ -140,7 +143,8 @@ abstract class LedgerClientContract {
         await(writer.close());
 
         LedgerReader.Poll poll = await(waiting);
-        if (!poll.closed()) { // told of the last entry first
+        if (!poll.closed()) {
+            // The first poll may return the last entry before the close is visible.
             poll = await(reader.poll(1, Duration.ofSeconds(20)));
         }
         assertThat(poll.closed()).isTrue();

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A namespace with 100,000 streams on a real ZooKeeper. Prints what each call takes, and the memory of a stream that nobody uses. */
+/**
+ * Measures a namespace with 100,000 streams on a real ZooKeeper. Prints the latency of each call, and the memory used
+ * per idle stream.
+ */
 @Tag("benchmark")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class ManyStreamsTest {
@@ -66,7 +69,7 @@ class ManyStreamsTest {
         return "team-%02d/stream-%06d".formatted(number / 10_000, number);
     }
 
-    /** Nanoseconds that {@code call} takes for each stream, with a few under way at a time. */
+    /** Returns the latency of {@code call} for each stream in nanoseconds, with a few calls in flight at a time. */
     private static List<Long> timed(Function<String, CompletableFuture<?>> call) {
         Queue<Long> taken = new ConcurrentLinkedQueue<>();
         Queue<CompletableFuture<?>> underWay = new ArrayDeque<>();

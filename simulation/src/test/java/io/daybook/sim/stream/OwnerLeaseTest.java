@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An owner goes on without the metadata store for as long as its lease says, and no longer. */
+/** Tests that an owner continues without the metadata store until its lease expires, and no longer. */
 class OwnerLeaseTest {
     private final StreamWorld world = new StreamWorld(17);
     private StreamWriter writer;
@@ -51,7 +51,7 @@ class OwnerLeaseTest {
                 .isEqualTo(11);
     }
 
-    /** The worst that can happen: the owner sleeps until the ledger it writes to is gone, fence and all. */
+    /** In the worst case, the owner is paused until its ledger has been deleted, and with it the fence. */
     @Test
     void anOwnerThatSleptUntilItsLedgersWereDeletedAcknowledgesNothing() {
         world.janitor();
@@ -61,13 +61,15 @@ class OwnerLeaseTest {
         Namespace other = world.process("b");
         StreamWriter next = world.await(other.openWriter("s", WriterOptions.takingOver()));
         world.await(next.append(LogRecord.of("y")));
-        world.await(next.roll()); // the last segment that ended stays
+        // Rolls again, because truncation keeps the last ended segment.
+        world.await(next.roll());
         world.await(next.append(LogRecord.of("z")));
         world.await(other.truncate("s", StartPosition.offset(1)));
         CompletableFuture<AppendResult> late = writer.append(LogRecord.of("late"));
         world.world.runFor(Duration.ofMinutes(170));
         assertThat(world.ledgers.ids()).doesNotContain(ledger);
-        world.world.network().cut("a", SimWorld.METADATA); // so that it cannot ask when it wakes up
+        // Prevents the old owner from reading the metadata when it resumes.
+        world.world.network().cut("a", SimWorld.METADATA);
         world.world.runFor(Duration.ofHours(1));
         assertThat(late).isNotDone();
         world.world.network().heal("a", SimWorld.METADATA);
@@ -94,7 +96,8 @@ class OwnerLeaseTest {
                 world.layout().stream(world.await(world.process("b").open("s")).id());
         world.await(
                 operator.metaStore().cas(record, new byte[] {1, 2, 3}, MetaStore.ANY_VERSION, operator.loop("tool")));
-        world.world.runFor(Duration.ofMinutes(3)); // until the next question is due
+        // Waits until the next lease renewal is due.
+        world.world.runFor(Duration.ofMinutes(3));
         int before = world.metadataReads;
 
         world.world.runFor(Duration.ofMinutes(1));
@@ -108,7 +111,8 @@ class OwnerLeaseTest {
         world.world.runFor(Duration.ofMinutes(11));
         CompletableFuture<AppendResult> held = writer.append(LogRecord.of("held"));
         world.world.runFor(Duration.ofMinutes(1));
-        world.world.node("a").pause(Duration.ofMinutes(30)); // while a question is under way
+        // Pauses the owner while a lease renewal is in flight.
+        world.world.node("a").pause(Duration.ofMinutes(30));
         world.world.runFor(Duration.ofMinutes(20));
         world.world.metadata().outage(false);
         world.world.runFor(Duration.ofMinutes(30));

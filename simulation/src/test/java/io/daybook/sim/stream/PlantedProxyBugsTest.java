@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The simulator finds bugs that are planted in proxies; {@code ./daybook simulate --mutants --layer proxy} looks for all of them. */
+/**
+ * Tests that the simulator finds the bugs planted in the proxy. {@code ./daybook simulate --mutants --layer proxy}
+ * checks all of them.
+ */
 class PlantedProxyBugsTest {
     private static final int RUNS = 2_000;
 
@@ -31,7 +34,7 @@ class PlantedProxyBugsTest {
         }
     }
 
-    /** Whoever changes a line that a planted bug changes hears of it here. */
+    /** Fails if a source line that a planted bug replaces has been changed. */
     @ParameterizedTest
     @MethodSource("bugs")
     void eachStillFitsTheSource(PlantedBug bug) {

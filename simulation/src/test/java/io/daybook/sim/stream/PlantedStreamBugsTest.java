@@ -13,12 +13,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The simulator finds bugs that are planted in streams; {@code ./daybook simulate --mutants --layer stream} looks for all of them. */
+/**
+ * Tests that the simulator finds the bugs planted in streams. {@code ./daybook simulate --mutants --layer stream}
+ * checks all of them.
+ */
 class PlantedStreamBugsTest {
     private static final int RUNS = 400;
     private static final Options QUICK = new Options(0, false);
 
-    /** The others need more schedules than a build has time for; it replays those that were found. */
+    /**
+     * Finding the other bugs takes more schedules than a build has time for, so the build replays schedules that are
+     * known to find them.
+     */
     @ParameterizedTest
     @ValueSource(
             strings = {"FORGETS_NEXT", "GOES_ON_EARLY", "FORGETS_PRODUCERS", "TRUNCATES_TOO_MUCH", "TELLS_BY_OFFSET"})
@@ -32,7 +38,7 @@ class PlantedStreamBugsTest {
         throw new AssertionError("%s was not found in %d schedules".formatted(bug, RUNS));
     }
 
-    /** Whoever changes a line that a planted bug changes hears of it here. */
+    /** Fails if a source line that a planted bug replaces has been changed. */
     @ParameterizedTest
     @MethodSource("bugs")
     void eachStillFitsTheSource(PlantedBug bug) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Readers start at times, txids and cursors. */
+/** Tests readers that start at a time, a txid or a cursor, and the leases of cursors. */
 class PositionsTest {
     private static final StreamConfig SMALL =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
@@ -74,7 +74,8 @@ class PositionsTest {
     void findsTheFirstRecordWithATxid() {
         world.await(namespace.create("s", SMALL.withTxidMode(TxidMode.APPLICATION)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
-        for (int i = 0; i < 60; i++) { // each txid twice, and every second one only
+        for (int i = 0; i < 60; i++) {
+            // Uses only every second txid, and each of those twice.
             LogRecord record = LogRecord.of(new byte[3_000]);
             world.await(
                     writer.append(List.of(record.withTxid(2L * i), record.withTxid(2L * i)), AppendOptions.DEFAULT));
@@ -128,7 +129,8 @@ class PositionsTest {
 
         Namespace other = world.process("b");
         long started = world.world.now();
-        world.world.node("a").kill(); // without giving it back
+        // The holder dies without releasing the cursor.
+        world.world.node("a").kill();
         StreamCursor next = world.await(other.openCursor("s", "c", CursorOptions.DEFAULT));
         assertThat(Duration.ofNanos(world.world.now() - started)).isGreaterThan(Duration.ofSeconds(29));
         assertThat(next.offset()).isEqualTo(4);
@@ -148,7 +150,8 @@ class PositionsTest {
         StreamCursor old = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
         Namespace other = world.process("b");
         StreamCursor taken = world.await(other.openCursor("s", "c", CursorOptions.DEFAULT.withTakeOver(true)));
-        world.world.runFor(Duration.ofMinutes(5)); // which its holder lives to see
+        // The holder stays alive for this time and renews its lease.
+        world.world.runFor(Duration.ofMinutes(5));
 
         assertThatThrownBy(() -> world.await(old.commit(0))).isInstanceOf(StreamException.CursorFenced.class);
         world.await(taken.commit(0));

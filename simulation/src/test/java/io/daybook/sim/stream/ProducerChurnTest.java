@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Many producers that append once, as clients do that open a writer for each request. */
+/** Tests many producers that each append once, as happens when a client opens a writer for each request. */
 class ProducerChurnTest {
     private static final long NAMED = ProducerSequence.idOf("importer");
 
@@ -28,7 +28,7 @@ class ProducerChurnTest {
 
     @Test
     void tenThousandNewProducersAreAcceptedAndStillDeduplicatedByTheNextOwner() {
-        // The snapshot at the start of a segment becomes larger than a segment.
+        // With this limit, the producer snapshot at the start of a segment grows larger than the segment size.
         world.await(namespace.create("s", StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64))));
         StreamWriter first = world.await(namespace.openWriter("s"));
         world.await(append(first, NAMED, 0));

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Appends that are numbered, or whose outcome nobody was told, are stored once whatever becomes of their writer. */
+/**
+ * Tests that appends with a producer sequence number, and appends with an unknown outcome, are stored exactly once even
+ * if their writer fails.
+ */
 class ProducersTest {
     private static final long ME = ProducerSequence.idOf("me");
 
@@ -57,7 +60,8 @@ class ProducersTest {
         StreamWriter writer = open();
         world.await(append(writer, 0, 0, 1));
         CompletableFuture<AppendResult> second = append(writer, 0, 1, 3);
-        CompletableFuture<AppendResult> again = append(writer, 0, 1, 3); // while the first is under way
+        // Sends a duplicate while the original is in flight.
+        CompletableFuture<AppendResult> again = append(writer, 0, 1, 3);
 
         assertThat(world.await(again)).isEqualTo(new AppendResult(1, 3, 0, true));
         assertThat(world.await(second).duplicate()).isFalse();
@@ -96,7 +100,7 @@ class ProducersTest {
         assertThat(world.await(append(writer, 0, 0, 1)).duplicate()).isFalse();
     }
 
-    /** The owner stops at some moment with appends under way; the next one is given all of them again. */
+    /** The owner crashes with appends in flight, and all of them are sent again to the next owner. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 5, 8, 13, 21, 34, 55, 89, 144})
     void whatIsHandedInAgainAfterATakeOverIsStoredOnce(int millis) {
@@ -143,7 +147,8 @@ class ProducersTest {
         StreamWriter next = open();
         assertThat(world.await(next.lastSequence(ME))).isEqualTo(1);
         assertThat(world.await(append(next, 0, 1, 1))).isEqualTo(new AppendResult(2, 2, 0, true));
-        world.await(next.close()); // nothing was written under this epoch
+        // This writer closes without having written anything in its epoch.
+        world.await(next.close());
         assertThat(world.await(open().lastSequence(ME))).isEqualTo(1);
     }
 

@@ -9,7 +9,7 @@ import io.daybook.sim.SimRunner.Summary;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Proxies under random schedules; {@code ./daybook simulate --layer proxy --seed S} replays one. */
+/** Runs proxies under random schedules. {@code ./daybook simulate --layer proxy --seed S} replays one schedule. */
 class ProxySimulationTest {
     private static final long FIRST_SEED = 20_270_101;
     private static final int RUNS = Integer.getInteger("proxy.runs", 4_000);

@@ -25,16 +25,21 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A reader that waits goes by the stream's record as it is now, whatever it was reading before and whatever its ledger says. */
+/**
+ * Tests that a waiting reader follows the stream's current metadata, regardless of the segment it was reading and the
+ * state of that segment's ledger.
+ */
 class ReaderFollowsRecordTest {
-    private static final Duration SOON = Duration.ofSeconds(2); // well below any time-out of a poll or a check
+    // Much shorter than the timeout of any poll or periodic check.
+    private static final Duration SOON = Duration.ofSeconds(2);
 
     private StreamWorld world = new StreamWorld(1);
     private Namespace reading = world.process("reader");
 
     @Test
     void leavesASuccessorThatACloseTookOutOfTheRecord() {
-        for (long seed = 1; seed <= 20; seed++) { // whether it had got there before the close differs
+        for (long seed = 1; seed <= 20; seed++) {
+            // The seed decides whether the reader has reached the prepared segment before the close.
             world = new StreamWorld(seed);
             reading = world.process("reader");
             closeBesideAReader();
@@ -108,7 +113,8 @@ class ReaderFollowsRecordTest {
         StreamReader reader = world.await(reading.openReader("s", StartPosition.tail()));
         CompletableFuture<Records> next = reader.next();
         world.ledgers.holdAcks(true);
-        writer.append(LogRecord.of("two")); // arrives, and nobody confirms it
+        // This append reaches the bookies, but its LAC is never announced.
+        writer.append(LogRecord.of("two"));
         world.world.runFor(SOON);
         world.world.node("a").kill();
         assertThat(next).isNotDone();
@@ -169,7 +175,7 @@ class ReaderFollowsRecordTest {
         return world.await(stage);
     }
 
-    /** A record that outlived its cluster names ledgers whose numbers others have now. */
+    /** Metadata that has outlived its cluster refers to ledger ids that now belong to other streams. */
     @Test
     void aRecordThatNamesTheLedgerOfAnotherStreamHarmsNobody() {
         LogStream old = world.await(reading.create("old", StreamConfig.DEFAULT));

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever happens to a stream, and whatever happened to it before: each pair of events is played with readers that live across both, and all of them reach
- * the end with the records that a new reader finds.
+ * Plays every pair of events on a stream, with readers that stay open across both. Each reader must reach the tail with
+ * the same records that a new reader finds.
  */
 class ReadersAcrossEventsTest {
     private static final StreamConfig SMALL = StreamConfig.DEFAULT
@@ -33,22 +33,24 @@ class ReadersAcrossEventsTest {
             .withSegmentAgeMax(Duration.ofMinutes(1))
             .withCodec(Codec.NONE);
 
-    /** What can happen to a stream or to one who reads it. */
+    /** An event that affects a stream or one of its readers. */
     private enum Event {
         APPEND,
-        /** Half of a segment: its successor gets listed. */
+        /** Fills half of a segment, so that its successor is prepared. */
         FILL,
         ROLL,
         CLOSE,
         ABORT,
         CRASH,
         TAKE_OVER,
-        /** The handle of the newest ledger fails, and what was under way arrived. */
+        /** The writer of the newest ledger fails, and the entries in flight were stored. */
         LEDGER_FAILS,
-        /** Those of all ledgers fail, and what was under way did not arrive. */
+        /** The writers of all ledgers fail, and the entries in flight were not stored. */
         LEDGERS_FAIL,
         METADATA_AWAY,
-        /** A segment reaches its age, and an idle reader its checks. */
+        /**
+         * Enough time passes for a segment to reach its age limit, and for an idle reader to run its periodic checks.
+         */
         TIME,
         TAIL_QUERY,
         READER_AT_HEAD,
@@ -95,11 +97,12 @@ class ReadersAcrossEventsTest {
         }
     }
 
-    /** One stream, whose writers take turns in two processes, and its readers. */
+    /** One stream with its readers. Its writers alternate between two processes. */
     private static final class Play {
         private final StreamWorld world;
         private final SimRandom random;
-        private final boolean hasty; // the next event does not wait for the end of the one before
+        // Whether the next event starts without waiting for the previous one to finish.
+        private final boolean hasty;
         private final Namespace reading;
         private final List<Follower> followers = new ArrayList<>();
         private final List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
@@ -201,7 +204,8 @@ class ReadersAcrossEventsTest {
                 case TIME -> world.world.runFor(Duration.ofSeconds(100));
                 case TAIL_QUERY -> {
                     world.await(writer().flush());
-                    world.world.runFor(Duration.ofMillis(20)); // until bookies know
+                    // Waits until the bookies have learned the LAC.
+                    world.world.runFor(Duration.ofMillis(20));
                     assertThat(world.await(reading.describe("s")).tail()).isEqualTo(writer().committedTail());
                 }
                 case READER_AT_HEAD -> follow(StartPosition.head());
@@ -225,7 +229,7 @@ class ReadersAcrossEventsTest {
             }
         }
 
-        /** The present writer, or a new one in the other process. */
+        /** Returns the current writer, or opens a new one in the other process. */
         private StreamWriter writer() {
             StreamWriter present = writer;
             if (present == null) {

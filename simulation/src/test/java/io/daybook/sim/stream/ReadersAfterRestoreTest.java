@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Readers that stay open while the metadata is restored from a backup, after which offsets are used again. */
+/** Tests readers that stay open while the metadata is restored from a backup, after which offsets are reused. */
 final class ReadersAfterRestoreTest {
     private static final Duration SETTLED = Duration.ofSeconds(15);
 

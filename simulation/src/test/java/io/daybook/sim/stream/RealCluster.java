@@ -19,7 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Bookies and ZooKeeper in this process, and one real client process beside them. */
+/** A real ZooKeeper and real bookies in this JVM, with the clients that tests use to access them. */
 final class RealCluster implements AutoCloseable {
     final EmbeddedBookies bookies;
 
@@ -49,7 +49,7 @@ final class RealCluster implements AutoCloseable {
         bookies.close();
     }
 
-    /** What one process has open. */
+    /** The connections and the namespace of one client process. */
     final class Process implements AutoCloseable {
         final NettyLoops loops;
         final NettyTransport transport;
@@ -80,7 +80,7 @@ final class RealCluster implements AutoCloseable {
             vanish();
         }
 
-        /** Goes without a word to its streams. */
+        /** Imitates a crash: disconnects without releasing any stream. */
         void vanish() {
             ledgers.close();
             store.close();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Streams on real bookies and a real ZooKeeper. */
+/** Tests streams on real bookies and a real ZooKeeper. */
 class RealStreamsTest {
     private static RealCluster cluster;
     private static RealCluster.Process process;
@@ -56,7 +56,8 @@ class RealStreamsTest {
             }
             results.add(writer.append(LogRecord.of("record number " + i + " ".repeat(80))));
             if (i % 1_000 == 999) {
-                RealCluster.await(results.get(i)); // not all at once: a roll wants time
+                // Waits now and then, so that the writer has time to roll.
+                RealCluster.await(results.get(i));
             }
         }
         long expected = 0;

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A proxy that owns a stream, while others give its name away. */
+/** Tests a proxy that owns a stream while another process renames it. */
 class RenamedOwnTest {
     private static final String PROXY = "http://proxy";
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A writer that outlives a restore of the metadata from a backup. */
+/** Tests a writer that keeps running while the metadata is restored from a backup. */
 final class RestoredStreamRecordsTest {
     private final StreamWorld world = new StreamWorld(23);
 
@@ -62,7 +62,7 @@ final class RestoredStreamRecordsTest {
         }
         byte[] restored = metadata.node(path).data();
         world.world.runFor(Duration.ofSeconds(10));
-        // Whether closing succeeds does not matter, only that it leaves the restored metadata alone.
+        // The close may succeed or fail, but must not overwrite the restored metadata.
         world.await(writer.close().exceptionally(failure -> null));
 
         assertThat(metadata.node(path).data()).isEqualTo(restored);

@@ -39,7 +39,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retention keeps and frees what its limits say, whatever the segments and the writer do. */
+/**
+ * Tests that retention keeps and frees the amounts that its limits specify, for any segment sizes and writer behaviour.
+ */
 final class RetentionTest {
     private static final StreamConfig PLAIN = StreamConfig.DEFAULT.withCodec(Codec.NONE);
     private static final DataSize LIMIT = DataSize.kibibytes(512);

@@ -30,7 +30,9 @@ import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A proxy that owns a stream while other processes reuse its name, and that receives late duplicates of requests. */
+/**
+ * Tests a proxy that owns a stream while other processes reuse its name, and that receives late duplicates of requests.
+ */
 class ReusedNamesTest {
     private static final String PROXY = "http://proxy";
     private static final AppendOptions FIRST_OF_PRODUCER =
@@ -176,7 +178,9 @@ class ReusedNamesTest {
         assertThatThrownBy(duplicate::run).isInstanceOf(StreamException.ConditionFailed.class);
     }
 
-    /** Learns the version of the name and sends a request with it, as a client does. Returns its duplicate. */
+    /**
+     * Reads the name version and sends a request with it, as a client does. Returns an action that sends a duplicate.
+     */
     private Runnable sendOnce(Function<OptionalLong, CompletableFuture<?>> request) {
         Throwable probe =
                 world.await(request.apply(OptionalLong.of(-1)).handle((value, failure) -> Futures.cause(failure)));

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Many follow a stream, and its ledgers are read once. */
+/** Tests that the followers of a stream share one read of its ledgers. */
 class SharedTailTest {
     private final StreamWorld world = new StreamWorld(3);
 
@@ -56,7 +56,8 @@ class SharedTailTest {
         assertThat(world.ledgers.questions() - before).isLessThan(1_000);
 
         long next = 0;
-        while (next < expected) { // more has come than is kept for it
+        while (next < expected) {
+            // The slow follower is now behind the buffer of the shared tail.
             Records records = world.await(slow.next());
             for (ReadRecord record : records) {
                 assertThat(record.offset()).isEqualTo(next++);

@@ -34,9 +34,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What writers and readers tell of themselves, when they give callers their outcome, and what a wrong call does: nothing to anybody else. */
+/**
+ * Tests the state that writers and readers report, when they complete their futures, and that an invalid call affects
+ * no other caller.
+ */
 class StreamHandlesTest {
-    private static final Duration AT_ONCE = Duration.ofMillis(50); // some delays of storage, none of metadata
+    // Long enough for a few storage round trips, but too short to wait for the metadata store.
+    private static final Duration AT_ONCE = Duration.ofMillis(50);
     private static final Duration NEGATIVE = Duration.ofSeconds(Long.MIN_VALUE);
     private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
 
@@ -51,7 +55,7 @@ class StreamHandlesTest {
         writer = world.await(namespace.openWriter("s"));
     }
 
-    // ---- as new as every answer
+    // ---- reported state includes every completed call
 
     @Test
     void aWriterCountsWhatItHasAnswered() {
@@ -77,7 +81,8 @@ class StreamHandlesTest {
             world.world.runFor(Duration.ofNanos(10_000));
             CompletableFuture<AppendResult> second = writer.append(LogRecord.of("y"));
             long next = world.await(first).lastOffset() + 1;
-            world.ledgers.holdAcks(true); // with one more under way, nobody tells the bookies of the first
+            // While another append is in flight, the LAC of the first is not announced to the bookies.
+            world.ledgers.holdAcks(true);
 
             CompletableFuture<Long> tail = stream.tail();
             CompletableFuture<StreamReader> reader = stream.openReader(StartPosition.offset(next));
@@ -106,7 +111,7 @@ class StreamHandlesTest {
         }
     }
 
-    // ---- outcomes without metadata
+    // ---- outcomes during a metadata outage
 
     @Test
     void anAbortGivesOutcomesAtOnceWhileMetadataIsAway() {
@@ -173,7 +178,7 @@ class StreamHandlesTest {
         assertThat(world.await(stream.tail())).isEqualTo(1);
     }
 
-    // ---- wrong calls
+    // ---- invalid calls
 
     @Test
     @SuppressWarnings("NullAway")
@@ -260,7 +265,8 @@ class StreamHandlesTest {
     @Test
     void twoOfOneProcessWhoOpenAStreamAtOnceDoNotTakeItFromEachOther() {
         world.await(writer.append(LogRecord.of("x")));
-        writer.abort(); // the next owner has something to recover
+        // Leaves an open segment for the next owner to recover.
+        writer.abort();
         world.await(writer.closed());
         CompletableFuture<StreamWriter> first = namespace.openWriter("s");
         CompletableFuture<StreamWriter> second = namespace.openWriter("s");

@@ -16,10 +16,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The judge of streams accepts what can have happened, and names what cannot. */
+/**
+ * Tests that the history checker of streams accepts valid histories, and names the invariant that an invalid one
+ * violates.
+ */
 class StreamHistoryTest {
 
-    /** A history that may be spoilt: four appends, one of them of two records, and a reader of all five. */
+    /**
+     * A valid history that tests can corrupt: four appends, one of which has two records, and a reader of all five
+     * records.
+     */
     private static final class Told {
         private final StreamHistory history = new StreamHistory();
         private final List<ReadRecord> truth = new ArrayList<>();
@@ -60,12 +66,14 @@ class StreamHistoryTest {
     void acceptsWhatCanHaveHappened() {
         assertThatCode(() -> new Told().check()).doesNotThrowAnyException();
         Told lost = new Told();
-        lost.truth.remove(4); // nobody was promised the last one
+        // The last append was never acknowledged, so it may be lost.
+        lost.truth.remove(4);
         lost.read.remove(4);
         assertThatCode(lost::check).doesNotThrowAnyException();
         Told truncated = new Told();
         truncated.truth.remove(0);
-        truncated.truth.remove(0); // in the middle of the pair
+        // The truncation splits the append of two records.
+        truncated.truth.remove(0);
         truncated.read.clear();
         assertThatCode(truncated::check).doesNotThrowAnyException();
     }
@@ -90,23 +98,27 @@ class StreamHistoryTest {
         return List.of(
                 of(
                         "SI1",
-                        told -> { // an acknowledged record is missing at the end
+                        told -> {
+                            // An acknowledged record is missing at the end.
                             told.truth.subList(3, 5).clear();
                             told.read.subList(3, 5).clear();
                         }),
                 of(
                         "SI1",
-                        told -> { // another record has its place
+                        told -> {
+                            // Another record has the offset of an acknowledged one.
                             told.truth.set(0, record(0, "e", 0));
                             told.truth.remove(4);
                             told.read.clear();
                         }),
                 of("SI2", told -> told.truth.add(record(5, "nobody's", 9))),
-                of("SI2", told -> told.read.set(1, record(1, "c", 1))), // two readers disagree
+                // Two readers disagree.
+                of("SI2", told -> told.read.set(1, record(1, "c", 1))),
                 of("SI3", told -> told.read.remove(2)),
                 of(
                         "SI3",
-                        told -> { // a gap in the stream itself
+                        told -> {
+                            // The stream itself has a gap.
                             told.truth.remove(4);
                             told.truth.add(record(5, "e", 5));
                             told.read.clear();
@@ -117,17 +129,21 @@ class StreamHistoryTest {
                     torn.failed(false);
                     told.truth.add(record(5, "g", 5));
                 }),
-                of("SI5", told -> told.truth.remove(4)), // somebody had read it
+                // A record that a reader has seen is missing.
+                of("SI5", told -> told.truth.remove(4)),
                 of("SI6", told -> {
                     told.truth.set(3, record(3, "d", 1));
                     told.read.clear();
                 }),
-                of("SI8", told -> told.truth.add(record(5, "d", 5))), // twice
-                of("SI9", told -> told.truth.add(record(5, "f", 5))), // refused, and in
+                // A record is stored twice.
+                of("SI8", told -> told.truth.add(record(5, "d", 5))),
+                // A rejected record is stored.
+                of("SI9", told -> told.truth.add(record(5, "f", 5))),
                 of("SI9", told -> told.doubtful.resolved(false, 4)),
                 of(
                         "SI14",
-                        told -> { // behind the others, by an owner before them
+                        told -> {
+                            // An earlier owner's record is stored after those of a later owner.
                             Append late = told.history.append(List.of("late"), 100, null, 0);
                             late.sent();
                             late.acknowledged(110, 5, 0);
@@ -135,7 +151,8 @@ class StreamHistoryTest {
                         }),
                 of(
                         "SI18",
-                        told -> { // acknowledged before all those in front of it were handed in
+                        told -> {
+                            // A record was acknowledged before the records that precede it were submitted.
                             Append late = told.history.append(List.of("early"), 1, null, 0);
                             late.sent();
                             late.acknowledged(5, 5, 1);

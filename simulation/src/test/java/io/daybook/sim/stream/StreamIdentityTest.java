@@ -32,7 +32,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Changes of names, and cursors, when responses are lost and names are reused. */
+/** Tests changes of names and cursors when responses are lost and names are reused. */
 class StreamIdentityTest {
     private final StreamWorld world = new StreamWorld(11);
     private final Namespace namespace = world.process("a");
@@ -178,7 +178,7 @@ class StreamIdentityTest {
         }
     }
 
-    /** Opens a namespace that, once armed, learns only after 10 s that one transaction has an unknown outcome. */
+    /** Opens a namespace in which, once {@code armed} is set, one transaction reports an unknown outcome after 10 s. */
     private Namespace losingResponses(AtomicBoolean armed) {
         SimNode node = world.world.node("slow");
         Loops loops = node.loops("stream", 1);

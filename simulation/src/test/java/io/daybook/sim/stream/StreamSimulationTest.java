@@ -9,7 +9,7 @@ import io.daybook.sim.SimRunner.Summary;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Streams under random schedules; {@code ./daybook simulate --layer stream --seed S} replays one. */
+/** Runs streams under random schedules. {@code ./daybook simulate --layer stream --seed S} replays one schedule. */
 class StreamSimulationTest {
     private static final long FIRST_SEED = 20_260_101;
     private static final int RUNS = Integer.getInteger("stream.runs", 4_000);

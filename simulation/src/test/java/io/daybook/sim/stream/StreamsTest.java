@@ -243,7 +243,8 @@ class StreamsTest {
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("first")));
         world.ledgers.holdAcks(true);
-        for (int i = 0; i < 7; i++) { // two batches are on their way, the others wait in one
+        for (int i = 0; i < 7; i++) {
+            // Two batches are in flight, and the other records wait together in a third.
             writer.append(LogRecord.of(new byte[90_000]));
             world.world.runFor(Duration.ofMillis(10));
         }
@@ -273,7 +274,8 @@ class StreamsTest {
         }
         world.ledgers.payloadBytesMax(100_000);
 
-        world.ledgers.breakNewestHandle(false); // before the first has arrived
+        // Fails the ledger before the first append has been stored.
+        world.ledgers.breakNewestHandle(false);
 
         world.world.runFor(Duration.ofMinutes(1));
         assertThat(results).allSatisfy(result -> assertThat(result).isDone());
@@ -454,7 +456,8 @@ class StreamsTest {
         }
         world.world.metadata().outage(true);
 
-        for (int i = 0; i < 40; i++) { // past one roll, through the successor that was listed before
+        for (int i = 0; i < 40; i++) {
+            // Writes past one roll, into the segment that was prepared before the outage.
             world.await(writer.append(LogRecord.of(new byte[4_000])));
         }
         world.world.metadata().outage(false);

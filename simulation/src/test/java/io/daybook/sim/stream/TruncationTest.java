@@ -27,7 +27,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is truncated, too old, too much or deleted goes: at once for readers, and from the disks when nobody can need it any more. */
+/**
+ * Tests truncation, retention and deletion. Readers see the effect immediately, and ledgers are deleted after their
+ * deletion delay.
+ */
 class TruncationTest {
     private static final StreamConfig SMALL =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
@@ -38,11 +41,13 @@ class TruncationTest {
 
     @BeforeEach
     void write() {
-        world.config = world.config.withRecordSegmentsMax(4); // so that there are pages
+        // A low limit forces old segments into pages.
+        world.config = world.config.withRecordSegmentsMax(4);
         namespace = world.process("a");
         world.await(namespace.create("s", SMALL));
         writer = world.await(namespace.openWriter("s"));
-        append(100); // about six segments
+        // Fills about six segments.
+        append(100);
     }
 
     private void append(int count) {
@@ -51,7 +56,7 @@ class TruncationTest {
         }
     }
 
-    /** Nodes with old segments of the only stream. */
+    /** Returns the names of the page nodes of the only stream. */
     private List<String> pages() {
         String streams = world.layout().streams();
         String bucket = streams + "/" + world.world.metadata().children(streams).get(0);
@@ -159,7 +164,8 @@ class TruncationTest {
                 namespace.openReader("s", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.TRUNCATED)));
         world.await(strict.next(1, 1, Duration.ofSeconds(1)));
         world.await(lenient.next(1, 1, Duration.ofSeconds(1)));
-        append(4_000); // far more than readers keep ready
+        // Appends far more than the readers prefetch.
+        append(4_000);
         world.await(namespace.truncate("s", StartPosition.offset(4_000)));
 
         long strictly = 1;

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A writer continues after a closed segment whose last entries are lost, if they hold no records. */
+/**
+ * Tests that a writer can continue after a closed segment whose last entries are lost, provided that they hold no
+ * records.
+ */
 final class UnreadableSegmentEndTest {
     private final StreamWorld world = new StreamWorld(5);
     private final Namespace namespace = world.process("a");
