@@ -67,8 +67,8 @@ final class NamespaceLifecycle {
     }
 
     /**
-     * Runs a call of the application on the loop. The returned future fails with the unwrapped failure of the operation,
-     * or with Closed if the namespace is closed first.
+     * Runs a call of the application on the loop. The returned future fails with the unwrapped failure of the
+     * operation, or with Closed if the namespace is closed first.
      *
      * @param operation starts the call; it receives the returned future, so that it can react to a cancellation
      * @param discard releases the result if the caller has stopped waiting for it

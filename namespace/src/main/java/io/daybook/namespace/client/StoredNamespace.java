@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link Namespace} of a client that talks directly to the metadata store and the bookies. An operation on one stream
- * resolves the name once, and is then executed by a {@link NamedStream}.
+ * The {@link Namespace} of a client that talks directly to the metadata store and the bookies. An operation on one
+ * stream resolves the name once, and is then executed by a {@link NamedStream}.
  *
  * <p>Thread safety: all methods may be called from any thread, and run on the namespace's loop.
  */

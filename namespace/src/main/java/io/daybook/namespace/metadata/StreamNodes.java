@@ -39,8 +39,8 @@ public final class StreamNodes implements StreamMetadataStore {
     private static final int OBJECT_BYTES = 200;
 
     /**
-     * Identifies the content of a page. A page never changes, but its path can be reused after a restore of the metadata
-     * store, so a page is cached only for the session that read it.
+     * Identifies the content of a page. A page never changes, but its path can be reused after a restore of the
+     * metadata store, so a page is cached only for the session that read it.
      */
     private record PageKey(String path, long session) {}
 
@@ -129,8 +129,8 @@ public final class StreamNodes implements StreamMetadataStore {
     // ---- reading
 
     /**
-     * Decodes the stream's node together with its pages. A page is missing if the metadata has changed since the node was
-     * read, so the node is then read again.
+     * Decodes the stream's node together with its pages. A page is missing if the metadata has changed since the node
+     * was read, so the node is then read again.
      *
      * @param incompleteVersion the version of the node for which a page was missing in the previous attempt
      */

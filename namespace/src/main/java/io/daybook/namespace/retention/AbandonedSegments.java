@@ -11,7 +11,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.reader.TailQuery;
 import io.daybook.stream.writer.OwnerlessRecovery;
@@ -82,26 +82,26 @@ final class AbandonedSegments {
     }
 
     /** Recovers the unended segments of {@code stream} if its owner is gone. Completes with the current metadata. */
-    Promise<StreamMetadata> recover(StreamRecords records, StreamMetadata stream) {
+    Promise<StreamMetadata> recover(StreamMetadataHandle handle, StreamMetadata stream) {
         Suspicion suspicion = suspects.remove(stream.id());
         StreamOwner owner = stream.owner();
         if (stream.unended().isEmpty() || !StreamMetadataFormat.writable(stream)) {
             return loop.completed(stream);
         }
         if (owner == null) {
-            return endSegments(records, stream);
+            return endSegments(handle, stream);
         }
         return hasSession(owner)
                 .thenCompose(live -> live
                         ? loop.completed(stream)
-                        : TailQuery.ask(records, ledgers, loop, TAIL_TIMEOUT).thenCompose(tail -> {
+                        : TailQuery.ask(handle, ledgers, loop, TAIL_TIMEOUT).thenCompose(tail -> {
                             Observation now = new Observation(stream.epoch(), tail.offset(), store.sessionId());
                             if (suspicion == null || !suspicion.first().equals(now)) {
                                 return suspect(
                                         stream, new Suspicion(now, Deadline.after(clock, config.ownerAbsence())));
                             }
                             return suspicion.confirmation().expired(clock)
-                                    ? evict(records, stream)
+                                    ? evict(handle, stream)
                                     : suspect(stream, suspicion);
                         }));
     }
@@ -125,17 +125,17 @@ final class AbandonedSegments {
         return loop.completed(stream);
     }
 
-    private Promise<StreamMetadata> evict(StreamRecords records, StreamMetadata stream) {
-        return records.change(UpkeepMutations.evictOwner(stream), deadline(), () -> true)
+    private Promise<StreamMetadata> evict(StreamMetadataHandle handle, StreamMetadata stream) {
+        return handle.change(UpkeepMutations.evictOwner(stream), deadline(), () -> true)
                 .thenCompose(
                         evicted -> evicted.owner() == null && !evicted.unended().isEmpty()
-                                ? endSegments(records, evicted)
+                                ? endSegments(handle, evicted)
                                 : loop.completed(evicted));
     }
 
-    private Promise<StreamMetadata> endSegments(StreamRecords records, StreamMetadata stream) {
+    private Promise<StreamMetadata> endSegments(StreamMetadataHandle handle, StreamMetadata stream) {
         return OwnerlessRecovery.run(stream, ledgers, config.mutations(), clock, loop)
-                .thenCompose(ending -> records.change(ending, deadline(), () -> true))
+                .thenCompose(ending -> handle.change(ending, deadline(), () -> true))
                 .thenApply(recovered -> {
                     LOG.info(
                             "recovered the open segment of stream {}, whose writer is dead stream={}",

@@ -17,8 +17,8 @@ import io.daybook.stream.metadata.GarbageLedger;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
-import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
@@ -79,12 +79,12 @@ final class LedgerCollector {
             return loop.completed(0);
         }
         // The metadata may be stale, so read it again and delete only what is still garbage.
-        StreamRecords records = new StreamRecords(store, metadata.id(), loop);
-        return records.read(deadline())
+        StreamMetadataHandle handle = new StreamMetadataHandle(store, metadata.id(), loop);
+        return handle.read(deadline())
                 .thenApply(latest ->
                         due.stream().filter(ledger -> isGarbage(ledger, latest)).toList())
                 .thenCompose(garbage -> deleteLedgers(metadata, garbage, "it is truncated or unused"))
-                .thenCompose(deleted -> removeFromMetadata(records, deleted));
+                .thenCompose(deleted -> removeFromMetadata(handle, deleted));
     }
 
     private static boolean isGarbage(LedgerId ledger, StreamMetadata metadata) {
@@ -94,9 +94,9 @@ final class LedgerCollector {
     }
 
     /** Removes deleted ledgers from the garbage list, and completes with their number. */
-    private Promise<Integer> removeFromMetadata(StreamRecords records, Set<LedgerId> deleted) {
+    private Promise<Integer> removeFromMetadata(StreamMetadataHandle handle, Set<LedgerId> deleted) {
         deleted.forEach(firstSeenNanos::remove);
-        return records.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
+        return handle.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
                 .thenApply(updated -> deleted.size())
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> deleted.size());
     }

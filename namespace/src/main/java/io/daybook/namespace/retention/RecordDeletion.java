@@ -20,7 +20,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
@@ -70,10 +70,10 @@ public final class RecordDeletion {
      * {@link TruncationQueue} in the same transaction. The clock must be ready.
      */
     public Promise<Void> truncate(StreamId stream, long offset) {
-        StreamRecords records = new StreamRecords(
+        StreamMetadataHandle handle = new StreamMetadataHandle(
                 streams, stream, (next, version) -> queue.writeAndEnqueue(streams, next, version), loop);
-        return Async.on(loop, () -> records.read(deadline()))
-                .thenCompose(before -> records.change(
+        return Async.on(loop, () -> handle.read(deadline()))
+                .thenCompose(before -> handle.change(
                                 mutations.truncate(offset, clock.latestMillis()), deadline(), () -> true)
                         .thenAccept(after -> logTruncation(before, after, "truncate command")));
     }
@@ -88,7 +88,7 @@ public final class RecordDeletion {
      *     timestamps
      */
     public Promise<Long> checkTime(StreamId stream, long beforeMillis, long offset, long callerAheadMillis) {
-        return Async.on(loop, () -> new StreamRecords(streams, stream, loop).read(deadline()))
+        return Async.on(loop, () -> new StreamMetadataHandle(streams, stream, loop).read(deadline()))
                 .thenCompose(metadata -> checkTime(metadata, beforeMillis, offset, callerAheadMillis));
     }
 
@@ -97,9 +97,9 @@ public final class RecordDeletion {
      * was open. The clock must be ready.
      */
     public Promise<Void> forceClose(StreamId stream, long seq) {
-        StreamRecords records = new StreamRecords(streams, stream, loop);
-        return Async.on(loop, () -> records.read(deadline()))
-                .thenCompose(before -> records.change(
+        StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
+        return Async.on(loop, () -> handle.read(deadline()))
+                .thenCompose(before -> handle.change(
                                 UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
                         .thenCompose(after -> {
                             Deletions.LOG.info(

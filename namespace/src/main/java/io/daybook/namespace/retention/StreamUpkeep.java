@@ -20,8 +20,8 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
-import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.writer.SegmentRewriter;
 import java.time.Duration;
@@ -105,7 +105,7 @@ final class StreamUpkeep {
                         abandoned.forget(stream);
                         return loop.completed(true);
                     }
-                    return runSteps(new StreamRecords(store, stream, loop), found.value());
+                    return runSteps(new StreamMetadataHandle(store, stream, loop), found.value());
                 })
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> true)
                 .whenComplete((result, failure) -> {
@@ -130,13 +130,13 @@ final class StreamUpkeep {
         return collector.purgeLedgers(stream, deletedMillis);
     }
 
-    private Promise<Boolean> runSteps(StreamRecords records, StreamMetadata stream) {
-        return attempt("recover the open segment", records, stream, abandoned::recover)
-                .thenCompose(latest -> attempt("cancel an interrupted rewrite", records, latest, this::cancelRewrite))
+    private Promise<Boolean> runSteps(StreamMetadataHandle handle, StreamMetadata stream) {
+        return attempt("recover the open segment", handle, stream, abandoned::recover)
+                .thenCompose(latest -> attempt("cancel an interrupted rewrite", handle, latest, this::cancelRewrite))
                 .thenCompose(latest ->
-                        attempt("set the append times of the segments", records, latest, this::correctAppendTimes))
-                .thenCompose(latest -> attempt("apply the retention", records, latest, this::applyRetention))
-                .thenCompose(latest -> attempt("free the last truncated segment", records, latest, this::freeTruncated))
+                        attempt("set the append times of the segments", handle, latest, this::correctAppendTimes))
+                .thenCompose(latest -> attempt("apply the retention", handle, latest, this::applyRetention))
+                .thenCompose(latest -> attempt("free the last truncated segment", handle, latest, this::freeTruncated))
                 .thenCompose(latest -> collector
                         .collectGarbage(latest)
                         .thenApply(deleted -> deleted == latest.garbage().size() && truncatedSegment(latest) == null));
@@ -145,11 +145,11 @@ final class StreamUpkeep {
     /** Runs one step, and completes with the metadata for the next. */
     private Promise<StreamMetadata> attempt(
             String action,
-            StreamRecords records,
+            StreamMetadataHandle handle,
             StreamMetadata stream,
-            BiFunction<StreamRecords, StreamMetadata, Promise<StreamMetadata>> step) {
+            BiFunction<StreamMetadataHandle, StreamMetadata, Promise<StreamMetadata>> step) {
         return loop.<StreamMetadata>completed(stream)
-                .thenCompose(metadata -> step.apply(records, metadata))
+                .thenCompose(metadata -> step.apply(handle, metadata))
                 .recoverWith(Exception.class, failure -> {
                     if (failure instanceof StreamException.Deleted) {
                         return loop.failed(failure);
@@ -166,26 +166,26 @@ final class StreamUpkeep {
 
     // ---- retention
 
-    private Promise<StreamMetadata> correctAppendTimes(StreamRecords records, StreamMetadata stream) {
+    private Promise<StreamMetadata> correctAppendTimes(StreamMetadataHandle handle, StreamMetadata stream) {
         if (stream.config().retention().ageMax().isZero()) {
             return loop.completed(stream);
         }
         return times.corrections(stream)
-                .thenCompose(corrections -> change(records, stream, UpkeepMutations.setAppendTimes(corrections)));
+                .thenCompose(corrections -> change(handle, stream, UpkeepMutations.setAppendTimes(corrections)));
     }
 
     /**
      * Applies the retention policy. The truncation runs even if the head does not move, because segments before the
      * head may have ended since the last truncation, or may have been too many for one update.
      */
-    private Promise<StreamMetadata> applyRetention(StreamRecords records, StreamMetadata stream) {
+    private Promise<StreamMetadata> applyRetention(StreamMetadataHandle handle, StreamMetadata stream) {
         Retention retention = stream.config().retention();
         Promise<Long> firstUnread = retention.limited() && retention.unread()
                 ? cursors.firstUnread(stream.id(), loop)
                 : loop.completed(Long.MAX_VALUE);
         return firstUnread.thenCompose(offset -> {
             RetentionPlan plan = RetentionPlan.of(stream, clock.earliestMillis(), offset);
-            return change(records, stream, mutations.expire(retention, plan.head(), clock.latestMillis()))
+            return change(handle, stream, mutations.expire(retention, plan.head(), clock.latestMillis()))
                     .thenCompose(truncated -> {
                         if (plan.head() > stream.head() && truncated.head() == plan.head()) {
                             RecordDeletion.logTruncation(stream, truncated, plan.reason());
@@ -194,18 +194,18 @@ final class StreamUpkeep {
                         return oversized == null
                                         || !truncated.config().retention().equals(retention)
                                 ? loop.completed(truncated)
-                                : trim(records, truncated, oversized);
+                                : trim(handle, truncated, oversized);
                     });
         });
     }
 
     // ---- rewrites
 
-    private Promise<StreamMetadata> trim(StreamRecords records, StreamMetadata stream, Oversized oversized) {
+    private Promise<StreamMetadata> trim(StreamMetadataHandle handle, StreamMetadata stream, Oversized oversized) {
         if (indivisible.getIfPresent(oversized) != null || !canRewrite(stream, oversized.segment())) {
             return loop.completed(stream);
         }
-        return rewriter(records, stream, oversized.segment())
+        return rewriter(handle, stream, oversized.segment())
                 .keepNewest(oversized.keepBytes(), oversized.excessBytesMax() / 2)
                 .thenApply(trimmed -> {
                     if (trimmed.equals(stream)) {
@@ -223,10 +223,10 @@ final class StreamUpkeep {
      * Frees a segment that lies entirely before the head, but is still listed because it holds the state of the
      * producers. The segment is rewritten without its records.
      */
-    private Promise<StreamMetadata> freeTruncated(StreamRecords records, StreamMetadata stream) {
+    private Promise<StreamMetadata> freeTruncated(StreamMetadataHandle handle, StreamMetadata stream) {
         SegmentInfo segment = truncatedSegment(stream);
         return segment != null && canRewrite(stream, segment)
-                ? rewriter(records, stream, segment).keepNothing()
+                ? rewriter(handle, stream, segment).keepNothing()
                 : loop.completed(stream);
     }
 
@@ -248,20 +248,20 @@ final class StreamUpkeep {
                 && StreamMetadataFormat.writable(stream);
     }
 
-    private Promise<StreamMetadata> cancelRewrite(StreamRecords records, StreamMetadata stream) {
+    private Promise<StreamMetadata> cancelRewrite(StreamMetadataHandle handle, StreamMetadata stream) {
         LedgerId copy = stream.rewriteLedger();
         return copy == null
                 ? loop.completed(stream)
-                : change(records, stream, mutations.cancelRewrite(copy, clock.latestMillis()));
+                : change(handle, stream, mutations.cancelRewrite(copy, clock.latestMillis()));
     }
 
-    private SegmentRewriter rewriter(StreamRecords records, StreamMetadata stream, SegmentInfo segment) {
-        return new SegmentRewriter(layout.root(), stream, segment, records, ledgers, mutations, clock, loop);
+    private SegmentRewriter rewriter(StreamMetadataHandle handle, StreamMetadata stream, SegmentInfo segment) {
+        return new SegmentRewriter(layout.root(), stream, segment, handle, ledgers, mutations, clock, loop);
     }
 
-    private Promise<StreamMetadata> change(StreamRecords records, StreamMetadata stream, Mutation mutation) {
+    private Promise<StreamMetadata> change(StreamMetadataHandle handle, StreamMetadata stream, Mutation mutation) {
         return mutation.done(stream)
                 ? loop.completed(stream)
-                : records.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true);
+                : handle.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true);
     }
 }

@@ -37,12 +37,13 @@ final class TruncationQueue {
     }
 
     /**
-     * Writes the metadata of a truncated stream and queues the stream in one transaction, so that a crash cannot separate
-     * the two. The write raises the version of an existing entry, which prevents its removal by a janitor that has not
-     * seen this truncation.
+     * Writes the metadata of a truncated stream and queues the stream in one transaction, so that a crash cannot
+     * separate the two. The write raises the version of an existing entry, which prevents its removal by a janitor that
+     * has not seen this truncation.
      *
-     * <p>The entry is created first, together with the queue if the namespace has none yet. An entry without a truncation
-     * is harmless. If the janitor removes the entry in between, the transaction fails with NO_NODE and must be retried.
+     * <p>The entry is created first, together with the queue if the namespace has none yet. An entry without a
+     * truncation is harmless. If the janitor removes the entry in between, the transaction fails with NO_NODE and must
+     * be retried.
      */
     Promise<Versioned<StreamMetadata>> writeAndEnqueue(StreamNodes streams, StreamMetadata next, int expectedVersion) {
         List<Op> enqueue = List.of(new Op.Set(path(next.id()), EMPTY, MetaStore.ANY_VERSION));

@@ -258,7 +258,7 @@ final class ClockSkewTest {
     }
 
     @Test
-    void aBookieVotesAgainAsSoonAsItHasANewSession() {
+    void aBookieReportsItsClockAgainInANewSession() {
         startBookie("b1");
         step("writer", FAR.negated());
         world.world.metadata().expireSession("b1");

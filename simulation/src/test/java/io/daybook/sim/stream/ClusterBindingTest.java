@@ -51,7 +51,7 @@ class ClusterBindingTest {
     }
 
     @Test
-    void aLedgerWithTheSameNumberIsNoEvidence() {
+    void aLedgerWithTheSameIdDoesNotProveOwnership() {
         TestedCluster staging = staging();
         write(world.process("earlier release"), "orders");
         write(staging.open(), "tests");
@@ -65,7 +65,7 @@ class ClusterBindingTest {
     }
 
     @Test
-    void anOnlyClusterAdoptsStreamsWithoutLedgers() {
+    void aSingleClusterAdoptsStreamsWithoutLedgers() {
         world.await(world.process("earlier release").create("empty"));
 
         assertThat(world.await(production.open().list(""))).containsExactly("empty");

@@ -43,7 +43,7 @@ class ControlTest {
     }
 
     @Test
-    void aFenceEndsTheRightOfSmallerOnesForEver() {
+    void aFencePermanentlyRejectsLowerTokens() {
         world.await(append(writer, "of 3", 3));
         CompletableFuture<AppendResult> late = append(writer, "of 2", 2);
         CompletableFuture<AppendResult> free = writer.append(LogRecord.of("of nobody"));
@@ -71,7 +71,7 @@ class ControlTest {
     }
 
     @Test
-    void aStreamMayWantAFenceOnEachAppend() {
+    void aStreamCanRequireAFenceOnEachAppend() {
         world.await(namespace.create("strict", StreamConfig.DEFAULT.withFenceRequired(true)));
         StreamWriter strict = world.await(namespace.openWriter("strict"));
 
@@ -81,7 +81,7 @@ class ControlTest {
     }
 
     @Test
-    void aBarrierTellsTheTailOnlyWhileTheStreamIsOurs() {
+    void aBarrierReturnsTheTailOnlyWhileTheWriterOwnsTheStream() {
         world.await(writer.append(LogRecord.of("x")));
         CompletableFuture<Long> one = writer.barrier();
         CompletableFuture<Long> other = writer.barrier();
@@ -93,7 +93,7 @@ class ControlTest {
     }
 
     @Test
-    void nothingFollowsASeal() {
+    void aSealedStreamRejectsAppends() {
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
         CompletableFuture<AppendResult> before = writer.append(LogRecord.of("last"));
         CompletableFuture<Void> sealed = writer.seal();
@@ -137,7 +137,7 @@ class ControlTest {
     }
 
     @Test
-    void whatWaitsForRoomComesBeforeASeal() {
+    void appendsWaitingForQueueSpaceAreStoredBeforeASeal() {
         world.config = world.config.withWriter(WriterConfig.DEFAULT.withQueueSizeMax(DataSize.kibibytes(64)));
         Namespace other = world.process("b");
         world.await(other.create("full", StreamConfig.DEFAULT));
@@ -155,7 +155,7 @@ class ControlTest {
     }
 
     @Test
-    void nobodySaysThatAnAppendIsInWhatWasLost() {
+    void anAppendInALostSegmentIsNotReportedAsStored() {
         world.await(writer.append(LogRecord.of("x")));
         world.ledgers.breakNewestHandle(false);
         AppendAttempt attempt = new AppendAttempt(writer.stream(), writer.epoch(), 1, 1);

@@ -42,20 +42,20 @@ class CrashPointTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void aStreamOutlivesItsWriterWhereverThatStops(long seed) {
-        stopEverywhere(seed);
+    void aStreamSurvivesACrashOfItsWriterAtAnyPoint(long seed) {
+        crashAtEveryWrite(seed);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void alsoWhileItRepairsWhatALedgerLost(long seed) {
+    void aStreamSurvivesACrashOfItsWriterDuringARepair(long seed) {
         breaksAt = 25;
-        stopEverywhere(seed);
+        crashAtEveryWrite(seed);
     }
 
-    private void stopEverywhere(long seed) {
+    private void crashAtEveryWrite(long seed) {
         int stops = 0;
-        while (stopsAfter(stops + 1, seed)) {
+        while (crashesAfter(stops + 1, seed)) {
             stops++;
             takeOverAndCheck(stops, seed);
         }
@@ -69,15 +69,15 @@ class CrashPointTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void whatAnOperatorBeganAnotherFinishes(boolean delete) {
+    void anInterruptedTruncationOrDeletionCanBeRepeated(boolean delete) {
         int stops = 0;
-        while (stopsOperatorAfter(stops + 1, delete)) {
+        while (crashesOperatorAfter(stops + 1, delete)) {
             stops++;
         }
         assertThat(stops).as("writes of the process").isPositive();
     }
 
-    private boolean stopsOperatorAfter(int writes, boolean delete) {
+    private boolean crashesOperatorAfter(int writes, boolean delete) {
         world = new StreamWorld(writes);
         results.clear();
         writesLeft = Integer.MAX_VALUE;
@@ -111,7 +111,7 @@ class CrashPointTest {
     }
 
     /** Returns false if the process finished with fewer than {@code writes} writes, and so did not crash. */
-    private boolean stopsAfter(int writes, long seed) {
+    private boolean crashesAfter(int writes, long seed) {
         world = new StreamWorld(seed);
         results.clear();
         writesLeft = Integer.MAX_VALUE;

@@ -30,7 +30,7 @@ class CursorTroubleTest {
     }
 
     @Test
-    void aNodeThatCannotBeReadIsAskedForWithPauses() {
+    void aFailedReadIsRetriedWithBackoff() {
         world.await(world.process("b").openCursor("s", "c", CursorOptions.DEFAULT.withTakeOver(true)));
         world.unreadable = "/c";
         int before = world.metadataReads;
@@ -43,7 +43,7 @@ class CursorTroubleTest {
     }
 
     @Test
-    void aNodeThatMeansNothingEndsTheCursorAtOnce() {
+    void aMalformedNodeClosesTheCursorImmediately() {
         SimNode operator = world.world.node("operator");
         String node = world.layout().cursors(stream.id()) + "/c";
         world.await(operator.metaStore().cas(node, new byte[] {1}, MetaStore.ANY_VERSION, operator.loop("tool")));

@@ -131,7 +131,7 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void aWriterWhoseSegmentWasGivenUpAcknowledgesNothingMore() {
+    void aWriterWhoseSegmentWasForceClosedAcknowledgesNothingMore() {
         world.await(world.process("b").forceClose("s", 1));
 
         assertThatThrownBy(() -> world.await(append(1))).isInstanceOf(StreamException.OwnershipLost.class);

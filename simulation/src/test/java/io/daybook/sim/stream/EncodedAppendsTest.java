@@ -58,7 +58,7 @@ class EncodedAppendsTest {
     }
 
     @Test
-    void largeOnesAreStoredByteForByteAndSmallOnesShareABatch() {
+    void largeAppendsAreStoredUnchangedAndSmallOnesShareABatch() {
         for (Codec codec : new Codec[] {Codec.NONE, Codec.LZ4}) {
             String stream = "s" + codec;
             world.await(namespace.create(stream, StreamConfig.DEFAULT.withCodec(codec)));
@@ -120,7 +120,7 @@ class EncodedAppendsTest {
     }
 
     @Test
-    void theirOwnTxidsKeepTheirOrder() {
+    void theTxidsOfEncodedRecordsMustBeInOrder() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withTxidMode(TxidMode.APPLICATION)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         List<LogRecord> all = new ArrayList<>();
@@ -142,7 +142,7 @@ class EncodedAppendsTest {
     }
 
     @Test
-    void aReaderOfBatchesBeginsWithTheOneThatHoldsItsPlaceAndGivingUpCostsNothing() {
+    void aBatchReaderStartsAtTheBatchWithItsOffsetAndACancelledReadLosesNothing() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(texts(0, 10, 8), AppendOptions.DEFAULT));

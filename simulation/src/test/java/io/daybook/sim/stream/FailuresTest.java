@@ -54,7 +54,7 @@ class FailuresTest {
     }
 
     @Test
-    void anOwnerWhoSleptLongerThanItsSessionIsToldWhoGoesOn() {
+    void anOwnerPausedBeyondItsSessionLearnsOfTheNewOwner() {
         append(3);
         world.world.node("a").pause(Duration.ofMinutes(2));
         world.world.metadata().expireSession("a");
@@ -72,7 +72,7 @@ class FailuresTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void ofTwoWhoTakeAStreamAtTheSameTimeOneKeepsIt(long seed) {
+    void oneOfTwoConcurrentTakeoversWins(long seed) {
         world = new StreamWorld(seed);
         open();
         append(5);
@@ -96,7 +96,7 @@ class FailuresTest {
     }
 
     @Test
-    void whatCannotBeRecoveredIsUnavailableAndWhatWasClosedBeforeCanBeRead() {
+    void closedSegmentsStayReadableWhileRecoveryIsUnavailable() {
         append(40);
         world.world.node("a").kill();
         world.ledgers.recoveriesFail(true);
@@ -116,7 +116,7 @@ class FailuresTest {
     }
 
     @Test
-    void aWriterThatGaveUpWithoutMetadataLeavesTheStreamToOthersWhenItIsBack() {
+    void aWriterThatFailedInAMetadataOutageReleasesTheStreamAfterwards() {
         append(3);
         Namespace other = world.process("b");
         world.ledgers.recoveriesFail(true);
@@ -134,7 +134,7 @@ class FailuresTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aTakeoverThatAnOutageOfMetadataEndedLeavesTheStreamToOthers(boolean replyLost) {
+    void aTakeoverThatFailedInAMetadataOutageReleasesTheStream(boolean replyLost) {
         for (int moment = 0; moment < 30; moment++) {
             world = new StreamWorld(moment);
             open();
@@ -161,7 +161,7 @@ class FailuresTest {
     }
 
     @Test
-    void othersMayChangeTheRecordWhileItsOwnerRolls() {
+    void otherProcessesMayChangeTheMetadataDuringARoll() {
         Namespace other = world.process("b");
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (int i = 1; i <= 30; i++) {
@@ -205,7 +205,7 @@ class FailuresTest {
     }
 
     @Test
-    void aReaderNeedsNobodyToTellItOfANewSegment() {
+    void aReaderFindsANewSegmentWithoutANotification() {
         world.world.faults().metaLateWatch = 1_000_000;
         StreamReader reader = world.await(world.process("b").openReader("s", StartPosition.head()));
         append(100);
@@ -219,7 +219,7 @@ class FailuresTest {
     }
 
     @Test
-    void aBatchThatCannotBeDecodedIsLeftOutThoughNothingMoreArrives() {
+    void anUndecodableBatchAtTheTailIsSkipped() {
         append(3);
         world.ledgers.garble(world.ledgers.ids().get(0), 1);
         StreamReader reader = world.await(
@@ -254,7 +254,7 @@ class FailuresTest {
     }
 
     @Test
-    void damageStopsAReaderOrIsLeftOut() {
+    void corruptionFailsAReaderOrIsSkipped() {
         append(40);
         StreamInfo.Segment damaged =
                 world.await(namespace.describe("s")).segments().get(1);
@@ -313,7 +313,7 @@ class FailuresTest {
     }
 
     @Test
-    void readersPassOverManyLostEntriesInFewRequests() {
+    void readersSkipManyLostEntriesInFewRequests() {
         world.await(namespace.create("many", StreamConfig.DEFAULT));
         writer = world.await(namespace.openWriter("many"));
         for (int i = 0; i < 2_000; i++) {
@@ -341,7 +341,7 @@ class FailuresTest {
     }
 
     @Test
-    void timesStandStillUntilClocksThatAllWentBackHaveCaughtUp() {
+    void timestampsDoNotDecreaseWhenAllClocksStepBack() {
         long before = append(1).get(0).timestamp();
         world.world.node("a").clock().step(Duration.ofHours(-1));
         world.world.metadata().stepClock(Duration.ofHours(-1));
@@ -353,7 +353,7 @@ class FailuresTest {
     }
 
     @Test
-    void clocksThatWereAllFarAheadHoldUpTheTimesOfTheNextOwner() {
+    void theNextOwnerKeepsTimestampsFromClocksThatWereAllAhead() {
         world.world.node("a").clock().step(Duration.ofHours(5));
         world.world.metadata().stepClock(Duration.ofHours(5));
         world.world.runFor(Duration.ofMinutes(2));
@@ -388,7 +388,7 @@ class FailuresTest {
     }
 
     @Test
-    void aSubscriberThatFailsHarmsNobodyElse() {
+    void aFailingSubscriberDoesNotAffectOthers() {
         append(3);
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
         reader.publisher().subscribe(new Flow.Subscriber<>() {

@@ -119,7 +119,7 @@ class FollowerMemoryTest {
     }
 
     @Test
-    void closingEndsAWaitingReadAtOnce() {
+    void closingEndsAWaitingReadImmediately() {
         StreamReader leaving = follow(StartPosition.tail(), response());
         CompletableFuture<Records> left = leaving.next(1, 1, LONG);
         CompletableFuture<Records> stopped =

@@ -98,7 +98,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aReaderSeesWhatTheWriterToldWithoutAFurtherAppend() {
+    void aReaderSeesAnAnnouncedLacWithoutAFurtherAppend() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
@@ -118,7 +118,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aReaderSeesTheLastEntryAlthoughNobodyTellsItNorAppendsAnother() {
+    void aReaderSeesTheLastEntryOfAnIdleWriter() {
         LedgerWriter writer = create();
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
         await(writer.append(payload("a")));
@@ -134,7 +134,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aPollEndsWhenTheLedgerDoes() {
+    void aPollReturnsWhenTheLedgerIsClosed() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
@@ -154,7 +154,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aPollEndsWhenTheTimeIsUp() {
+    void aPollReturnsAfterItsTimeout() {
         LedgerWriter writer = create();
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
 

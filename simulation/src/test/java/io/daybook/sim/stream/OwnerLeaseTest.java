@@ -33,7 +33,7 @@ class OwnerLeaseTest {
     }
 
     @Test
-    void appendsGoOnForMinutesWithoutMetadataThenWaitAndGoOnWhenItIsBack() {
+    void appendsContinueForMinutesWithoutMetadataAndThenWaitForIt() {
         world.world.metadata().outage(true);
         for (int i = 0; i < 9; i++) {
             world.await(writer.append(LogRecord.of("x")));
@@ -53,7 +53,7 @@ class OwnerLeaseTest {
 
     /** In the worst case, the owner is paused until its ledger has been deleted, and with it the fence. */
     @Test
-    void anOwnerThatSleptUntilItsLedgersWereDeletedAcknowledgesNothing() {
+    void anOwnerPausedUntilItsLedgersWereDeletedAcknowledgesNothing() {
         world.janitor();
         world.ledgers.forgetFences();
         long ledger = world.ledgers.ids().get(0);
@@ -81,7 +81,7 @@ class OwnerLeaseTest {
     }
 
     @Test
-    void theEndOfASessionCostsAHealthyOwnerNothing() {
+    void aSessionExpiryDoesNotAffectAHealthyOwner() {
         world.world.metadata().expireSession("a");
         for (int i = 0; i < 100; i++) {
             world.await(writer.append(LogRecord.of("x")));
@@ -90,7 +90,7 @@ class OwnerLeaseTest {
     }
 
     @Test
-    void anOwnerWhoseRecordCannotBeReadAsksNowAndThen() {
+    void aFailedLeaseRenewalIsRetriedWithBackoff() {
         SimNode operator = world.world.node("operator");
         String record =
                 world.layout().stream(world.await(world.process("b").open("s")).id());
@@ -106,7 +106,7 @@ class OwnerLeaseTest {
     }
 
     @Test
-    void anOwnerThatWakesWithAnOldAnswerStillTellsWhatWasStored() {
+    void anOwnerThatResumesWithAStaleRenewalStillAcknowledgesStoredAppends() {
         world.world.metadata().outage(true);
         world.world.runFor(Duration.ofMinutes(11));
         CompletableFuture<AppendResult> held = writer.append(LogRecord.of("held"));

@@ -114,7 +114,7 @@ class PositionsTest {
     }
 
     @Test
-    void aCursorRemembersForWhoeverTakesItNext() {
+    void aCursorKeepsItsOffsetForTheNextHolder() {
         world.await(namespace.create("s", SMALL));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 10; i++) {
@@ -145,7 +145,7 @@ class PositionsTest {
     }
 
     @Test
-    void onlyOneHoldsACursor() {
+    void onlyOneConsumerHoldsACursor() {
         world.await(namespace.create("s", SMALL));
         StreamCursor old = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
         Namespace other = world.process("b");
@@ -159,7 +159,7 @@ class PositionsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void aCursorThatWasMadeAnewBelongsToWhoTookItLast(int commits) {
+    void aRecreatedCursorBelongsToItsLatestHolder(int commits) {
         world.await(namespace.create("s", SMALL));
         StreamCursor old = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
         for (int i = 0; i < commits; i++) {

@@ -56,7 +56,7 @@ class ProducersTest {
     }
 
     @Test
-    void takesEachNumberOnceAndTellsWhereItWent() {
+    void aDuplicateIsStoredOnceAndReturnsTheOriginalOffset() {
         StreamWriter writer = open();
         world.await(append(writer, 0, 0, 1));
         CompletableFuture<AppendResult> second = append(writer, 0, 1, 3);
@@ -72,7 +72,7 @@ class ProducersTest {
     }
 
     @Test
-    void refusesNumbersThatCannotFollow() {
+    void rejectsSequenceNumbersThatAreOutOfOrder() {
         StreamWriter writer = open();
         assertThatThrownBy(() -> world.await(append(writer, 0, 1, 1)))
                 .isInstanceOf(StreamException.UnknownProducer.class);
@@ -90,7 +90,7 @@ class ProducersTest {
     }
 
     @Test
-    void aRefusedAppendLeavesItsNumberForTheNext() {
+    void aRejectedAppendDoesNotUseUpItsSequenceNumber() {
         StreamWriter writer = open();
         CompletableFuture<AppendResult> refused = writer.append(
                 List.of(LogRecord.of("x")),
@@ -103,7 +103,7 @@ class ProducersTest {
     /** The owner crashes with appends in flight, and all of them are sent again to the next owner. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 5, 8, 13, 21, 34, 55, 89, 144})
-    void whatIsHandedInAgainAfterATakeOverIsStoredOnce(int millis) {
+    void appendsResentAfterATakeoverAreStoredOnce(int millis) {
         StreamWriter first = world.await(world.process("b").openWriter("s"));
         int count = 400;
         List<CompletableFuture<AppendResult>> results = new ArrayList<>();
@@ -170,7 +170,7 @@ class ProducersTest {
     }
 
     @Test
-    void tellsWhatBecameOfAppendsThatHadNoNumber() {
+    void resolvesTheOutcomeOfAppendsWithoutASequenceNumber() {
         StreamWriter writer = open();
         world.await(writer.append(LogRecord.of("acknowledged")));
         world.ledgers.holdAcks(true);

@@ -73,10 +73,10 @@ class ReadersAcrossEventsTest {
     }
 
     @Test
-    void everyReaderIsToldOfADeletionAfterEveryEvent() {
+    void everyReaderReportsADeletionAfterEveryEvent() {
         for (Event event : Event.values()) {
-            for (boolean hasty : new boolean[] {false, true}) {
-                new Play(1, hasty).runAndDelete(List.of(Event.FILL, event));
+            for (boolean overlapping : new boolean[] {false, true}) {
+                new Play(1, overlapping).runAndDelete(List.of(Event.FILL, event));
             }
         }
     }
@@ -84,12 +84,12 @@ class ReadersAcrossEventsTest {
     private static void playPairs(long seed) {
         for (Event first : Event.values()) {
             for (Event second : Event.values()) {
-                for (boolean hasty : new boolean[] {false, true}) {
+                for (boolean overlapping : new boolean[] {false, true}) {
                     try {
-                        new Play(seed, hasty).run(List.of(Event.FILL, first, second));
+                        new Play(seed, overlapping).run(List.of(Event.FILL, first, second));
                     } catch (RuntimeException | AssertionError wrong) {
                         throw new AssertionError(
-                                "seed %d: %s, then %s%s".formatted(seed, first, second, hasty ? " at once" : ""),
+                                "seed %d: %s, then %s%s".formatted(seed, first, second, overlapping ? " at once" : ""),
                                 wrong);
                     }
                 }
@@ -102,17 +102,17 @@ class ReadersAcrossEventsTest {
         private final StreamWorld world;
         private final SimRandom random;
         // Whether the next event starts without waiting for the previous one to finish.
-        private final boolean hasty;
+        private final boolean overlapping;
         private final Namespace reading;
         private final List<Follower> followers = new ArrayList<>();
         private final List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
         private @Nullable StreamWriter writer;
         private String owner = "a";
 
-        Play(long seed, boolean hasty) {
+        Play(long seed, boolean overlapping) {
             this.world = new StreamWorld(seed);
             this.random = world.world.random("play");
-            this.hasty = hasty;
+            this.overlapping = overlapping;
             this.reading = world.process("reader");
             world.await(reading.create("s", SMALL));
             follow(StartPosition.head());
@@ -122,7 +122,7 @@ class ReadersAcrossEventsTest {
         private void playAll(List<Event> events) {
             for (Event event : events) {
                 play(event);
-                world.world.runFor(Duration.ofNanos(random.magnitude(10_000, hasty ? 10_000_000 : 500_000_000)));
+                world.world.runFor(Duration.ofNanos(random.magnitude(10_000, overlapping ? 10_000_000 : 500_000_000)));
             }
         }
 
@@ -164,9 +164,9 @@ class ReadersAcrossEventsTest {
             switch (event) {
                 case APPEND -> append(1);
                 case FILL -> append(9);
-                case ROLL -> awaitUnlessHasty(writer().roll());
+                case ROLL -> awaitUnlessOverlapping(writer().roll());
                 case CLOSE -> {
-                    awaitUnlessHasty(writer().close());
+                    awaitUnlessOverlapping(writer().close());
                     writer = null;
                 }
                 case ABORT -> {
@@ -219,12 +219,12 @@ class ReadersAcrossEventsTest {
             for (int i = 0; i < many; i++) {
                 CompletableFuture<AppendResult> result = writer().append(LogRecord.of(new byte[4_000]));
                 appends.add(result);
-                awaitUnlessHasty(result);
+                awaitUnlessOverlapping(result);
             }
         }
 
-        private <T> void awaitUnlessHasty(CompletableFuture<T> stage) {
-            if (!hasty) {
+        private <T> void awaitUnlessOverlapping(CompletableFuture<T> stage) {
+            if (!overlapping) {
                 world.await(stage);
             }
         }

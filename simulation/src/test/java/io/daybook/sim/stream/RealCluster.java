@@ -77,11 +77,11 @@ final class RealCluster implements AutoCloseable {
         @Override
         public void close() {
             namespace.close();
-            vanish();
+            crash();
         }
 
         /** Imitates a crash: disconnects without releasing any stream. */
-        void vanish() {
+        void crash() {
             ledgers.close();
             store.close();
             transport.close();

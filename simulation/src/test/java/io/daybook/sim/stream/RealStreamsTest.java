@@ -84,7 +84,7 @@ class RealStreamsTest {
     }
 
     @Test
-    void readsThatAreGivenUpAtAnyMomentConsumeNothing() {
+    void cancelledReadsConsumeNoRecords() {
         int count = 3_000;
         RealCluster.await(process.namespace.create("cancelled", StreamConfig.DEFAULT));
         StreamWriter writer = RealCluster.await(process.namespace.openWriter("cancelled"));
@@ -110,7 +110,7 @@ class RealStreamsTest {
     }
 
     @Test
-    void anotherProcessTakesOverAndTheFirstIsToldByWhom() {
+    void aWriterThatIsTakenOverLearnsOfTheNewOwner() {
         RealCluster.await(process.namespace.create("shared", StreamConfig.DEFAULT));
         StreamWriter first = RealCluster.await(process.namespace.openWriter("shared"));
         RealCluster.await(first.append(LogRecord.of("one")));
@@ -140,12 +140,12 @@ class RealStreamsTest {
     }
 
     @Test
-    void awaitsTheEndOfAProcessThatVanished() {
+    void waitsForTheSessionOfACrashedOwnerToEnd() {
         RealCluster.await(process.namespace.create("orphan", StreamConfig.DEFAULT));
         RealCluster.Process other = cluster.process("lost");
         StreamWriter first = RealCluster.await(other.namespace.openWriter("orphan"));
         RealCluster.await(first.append(LogRecord.of("one")));
-        other.vanish();
+        other.crash();
 
         StreamWriter second = RealCluster.await(
                 process.namespace.openWriter("orphan", WriterOptions.waiting(Duration.ofSeconds(30))));

@@ -43,7 +43,7 @@ final class RestoredStreamRecordsTest {
     }
 
     @Test
-    void aRepeatedVersionDoesNotLetACachedRecordOverwriteNewerMetadata() {
+    void aRepeatedVersionDoesNotLetCachedMetadataOverwriteNewerMetadata() {
         Namespace namespace = world.process("a");
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamId stream = world.await(namespace.describe("s")).id();

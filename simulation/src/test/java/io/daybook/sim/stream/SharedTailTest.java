@@ -24,7 +24,7 @@ class SharedTailTest {
     private final StreamWorld world = new StreamWorld(3);
 
     @Test
-    void aThousandFollowersCostTheReadsOfOneAndASlowOneHoldsUpNobody() {
+    void aThousandFollowersShareOneReadAndASlowOneDelaysNoOther() {
         Namespace writing = world.process("a");
         world.await(writing.create(
                 "s",
@@ -66,7 +66,7 @@ class SharedTailTest {
     }
 
     @Test
-    void whatIsKeptOfAllStreamsHasALimitAndNobodyMissesWhatWasLetGo() {
+    void theTotalBufferSizeIsLimitedAndEvictedRecordsAreStillDelivered() {
         Namespace writing = world.process("a");
         SharedTails tails =
                 new SharedTails(world.process("b"), world.world.node("b").loop("proxy"), DataSize.mebibytes(2));
@@ -98,7 +98,7 @@ class SharedTailTest {
     }
 
     @Test
-    void aReaderThatRestedGoesOnThoughItsStreamWasRenamed() {
+    void anIdleFollowerContinuesAfterItsStreamWasRenamed() {
         Namespace writing = world.process("a");
         world.await(writing.create("old"));
         StreamWriter writer = world.await(writing.openWriter("old"));

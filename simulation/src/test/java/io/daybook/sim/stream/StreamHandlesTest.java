@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
  */
 class StreamHandlesTest {
     // Long enough for a few storage round trips, but too short to wait for the metadata store.
-    private static final Duration AT_ONCE = Duration.ofMillis(50);
+    private static final Duration IMMEDIATELY = Duration.ofMillis(50);
     private static final Duration NEGATIVE = Duration.ofSeconds(Long.MIN_VALUE);
     private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
 
@@ -58,7 +58,7 @@ class StreamHandlesTest {
     // ---- reported state includes every completed call
 
     @Test
-    void aWriterCountsWhatItHasAnswered() {
+    void aWritersTailIncludesAcknowledgedAppends() {
         List<Long> behind = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             writer.append(LogRecord.of("x")).thenAccept(result -> {
@@ -75,7 +75,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void aTailThatIsAskedForCountsWhatAWriterOfTheProcessHasAnswered() {
+    void aTailQueryIncludesAppendsAcknowledgedInTheSameProcess() {
         for (int i = 0; i < 20; i++) {
             CompletableFuture<AppendResult> first = writer.append(LogRecord.of("x"));
             world.world.runFor(Duration.ofNanos(10_000));
@@ -96,7 +96,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void aReaderCountsWhatItHasDelivered() {
+    void aReadersOffsetIncludesDeliveredRecords() {
         for (int i = 0; i < 50; i++) {
             writer.append(LogRecord.of("x"));
         }
@@ -114,7 +114,7 @@ class StreamHandlesTest {
     // ---- outcomes during a metadata outage
 
     @Test
-    void anAbortGivesOutcomesAtOnceWhileMetadataIsAway() {
+    void anAbortFailsAppendsImmediatelyDuringAMetadataOutage() {
         StreamWriter unused = world.await(
                 world.await(namespace.create("t", StreamConfig.DEFAULT)).openWriter(WriterOptions.DEFAULT));
         world.await(writer.append(LogRecord.of("x")));
@@ -129,22 +129,22 @@ class StreamHandlesTest {
             all.addAll(List.of(each.append(LogRecord.of("z")), each.writable(), each.closed()));
         }
 
-        assertDone(all, AT_ONCE);
+        assertDone(all, IMMEDIATELY);
     }
 
     @Test
-    void anAbortGivesOutcomesAtOnceWhileTheNextOwnerIsLookedFor() {
+    void anAbortFailsAppendsImmediatelyWhileTheNewOwnerIsLookedUp() {
         world.await(writer.append(LogRecord.of("x")));
         StreamWriter next = world.await(world.process("b").openWriter("s", WriterOptions.takingOver()));
         world.await(next.append(LogRecord.of("y")));
         world.world.metadata().outage(true);
         CompletableFuture<AppendResult> fenced = writer.append(LogRecord.of("z"));
-        world.world.runFor(AT_ONCE);
+        world.world.runFor(IMMEDIATELY);
         assertThat(fenced).isNotDone();
 
         writer.abort();
 
-        assertDone(List.of(fenced, writer.closed()), AT_ONCE);
+        assertDone(List.of(fenced, writer.closed()), IMMEDIATELY);
         assertThatThrownBy(() -> world.await(fenced))
                 .isInstanceOfSatisfying(
                         StreamException.Closed.class,
@@ -165,7 +165,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void appendsAfterACloseAreRefusedInTheirTurn() {
+    void appendsAfterACloseAreRejectedInOrder() {
         CompletableFuture<AppendResult> before = writer.append(LogRecord.of("x"));
         CompletableFuture<Void> closed = writer.close();
         CompletableFuture<AppendResult> after = writer.append(LogRecord.of("y"));
@@ -182,7 +182,7 @@ class StreamHandlesTest {
 
     @Test
     @SuppressWarnings("NullAway")
-    void aWrongCallFailsAloneAndAtOnce() {
+    void anInvalidCallFailsImmediatelyAndAffectsNoOther() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
         SimNode node = world.world.node("a");
         StreamNodes records = new StreamNodes(node.metaStore(), world.layout());
@@ -227,7 +227,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void whatACallerDoesToAFutureIsHisOwnBusiness() {
+    void tamperingWithAFutureAffectsOnlyItsCaller() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
         writer.closed().cancel(true);
         writer.closed().complete(null);
@@ -249,7 +249,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void whoGivesUpWaitingForAWriterDoesNotStayTheOwner() {
+    void aCancelledOpenReleasesTheStream() {
         world.await(writer.close());
         SimNode node = world.world.node("b");
         Loops loops = node.loops("stream", 1);
@@ -263,7 +263,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void twoOfOneProcessWhoOpenAStreamAtOnceDoNotTakeItFromEachOther() {
+    void concurrentOpensInOneProcessDoNotTakeTheStreamFromEachOther() {
         world.await(writer.append(LogRecord.of("x")));
         // Leaves an open segment for the next owner to recover.
         writer.abort();
@@ -282,7 +282,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void aReaderThatIsAskedInEachAnswerGoesOnForAsLongAsThereAreRecords() {
+    void readsChainedInCallbacksContinueWhileThereAreRecords() {
         int count = 50_000;
         for (int i = 0; i < count; i++) {
             writer.append(LogRecord.of("x"));
@@ -302,7 +302,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void closedHandlesSaySo() {
+    void closedHandlesFailWithClosed() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
         CompletableFuture<Records> waiting = reader.next();
         reader.close();
@@ -324,7 +324,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void handlesWhoseLoopHasEndedSaySo() {
+    void handlesReportThatTheirLoopHasEnded() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
         world.world.node("a").kill();
 
@@ -362,7 +362,7 @@ class StreamHandlesTest {
     private @Nullable Throwable failureOf(Callable<CompletableFuture<?>> call) {
         try {
             CompletableFuture<?> answer = call.call();
-            assertDone(List.of(answer), AT_ONCE);
+            assertDone(List.of(answer), IMMEDIATELY);
             world.await(answer);
             return null;
         } catch (Exception failure) {

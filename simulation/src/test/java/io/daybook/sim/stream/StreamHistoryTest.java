@@ -26,7 +26,7 @@ class StreamHistoryTest {
      * A valid history that tests can corrupt: four appends, one of which has two records, and a reader of all five
      * records.
      */
-    private static final class Told {
+    private static final class Example {
         private final StreamHistory history = new StreamHistory();
         private final List<ReadRecord> truth = new ArrayList<>();
         private final List<ReadRecord> read = new ArrayList<>();
@@ -36,7 +36,7 @@ class StreamHistoryTest {
         private final Append doubtful = history.append(List.of("e"), 50, null, 0);
         private final Append refused = history.append(List.of("f"), 60, null, 0);
 
-        Told() {
+        Example() {
             for (int i = 0; i < 5; i++) {
                 truth.add(record(i, "abcde".substring(i, i + 1), i));
             }
@@ -63,14 +63,14 @@ class StreamHistoryTest {
     }
 
     @Test
-    void acceptsWhatCanHaveHappened() {
-        assertThatCode(() -> new Told().check()).doesNotThrowAnyException();
-        Told lost = new Told();
+    void acceptsValidHistories() {
+        assertThatCode(() -> new Example().check()).doesNotThrowAnyException();
+        Example lost = new Example();
         // The last append was never acknowledged, so it may be lost.
         lost.truth.remove(4);
         lost.read.remove(4);
         assertThatCode(lost::check).doesNotThrowAnyException();
-        Told truncated = new Told();
+        Example truncated = new Example();
         truncated.truth.remove(0);
         // The truncation splits the append of two records.
         truncated.truth.remove(0);
@@ -80,88 +80,78 @@ class StreamHistoryTest {
 
     @ParameterizedTest
     @MethodSource("impossible")
-    void namesWhatCannot(String invariant, Consumer<Told> spoil) {
+    void namesTheViolatedInvariant(String invariant, Consumer<Example> spoil) {
         assertThatThrownBy(() -> {
-                    Told told = new Told();
-                    spoil.accept(told);
-                    told.check();
+                    Example example = new Example();
+                    spoil.accept(example);
+                    example.check();
                 })
                 .isInstanceOf(AssertionError.class)
                 .hasMessageStartingWith(invariant + " is broken");
     }
 
-    private static Arguments of(String invariant, Consumer<Told> spoil) {
+    private static Arguments of(String invariant, Consumer<Example> spoil) {
         return Arguments.of(invariant, spoil);
     }
 
     static List<Arguments> impossible() {
         return List.of(
-                of(
-                        "SI1",
-                        told -> {
-                            // An acknowledged record is missing at the end.
-                            told.truth.subList(3, 5).clear();
-                            told.read.subList(3, 5).clear();
-                        }),
-                of(
-                        "SI1",
-                        told -> {
-                            // Another record has the offset of an acknowledged one.
-                            told.truth.set(0, record(0, "e", 0));
-                            told.truth.remove(4);
-                            told.read.clear();
-                        }),
-                of("SI2", told -> told.truth.add(record(5, "nobody's", 9))),
+                of("SI1", example -> {
+                    // An acknowledged record is missing at the end.
+                    example.truth.subList(3, 5).clear();
+                    example.read.subList(3, 5).clear();
+                }),
+                of("SI1", example -> {
+                    // Another record has the offset of an acknowledged one.
+                    example.truth.set(0, record(0, "e", 0));
+                    example.truth.remove(4);
+                    example.read.clear();
+                }),
+                of("SI2", example -> example.truth.add(record(5, "nobody's", 9))),
                 // Two readers disagree.
-                of("SI2", told -> told.read.set(1, record(1, "c", 1))),
-                of("SI3", told -> told.read.remove(2)),
-                of(
-                        "SI3",
-                        told -> {
-                            // The stream itself has a gap.
-                            told.truth.remove(4);
-                            told.truth.add(record(5, "e", 5));
-                            told.read.clear();
-                        }),
-                of("SI4", told -> {
-                    Append torn = told.history.append(List.of("g", "h"), 70, null, 0);
+                of("SI2", example -> example.read.set(1, record(1, "c", 1))),
+                of("SI3", example -> example.read.remove(2)),
+                of("SI3", example -> {
+                    // The stream itself has a gap.
+                    example.truth.remove(4);
+                    example.truth.add(record(5, "e", 5));
+                    example.read.clear();
+                }),
+                of("SI4", example -> {
+                    Append torn = example.history.append(List.of("g", "h"), 70, null, 0);
                     torn.sent();
                     torn.failed(false);
-                    told.truth.add(record(5, "g", 5));
+                    example.truth.add(record(5, "g", 5));
                 }),
                 // A record that a reader has seen is missing.
-                of("SI5", told -> told.truth.remove(4)),
-                of("SI6", told -> {
-                    told.truth.set(3, record(3, "d", 1));
-                    told.read.clear();
+                of("SI5", example -> example.truth.remove(4)),
+                of("SI6", example -> {
+                    example.truth.set(3, record(3, "d", 1));
+                    example.read.clear();
                 }),
                 // A record is stored twice.
-                of("SI8", told -> told.truth.add(record(5, "d", 5))),
+                of("SI8", example -> example.truth.add(record(5, "d", 5))),
                 // A rejected record is stored.
-                of("SI9", told -> told.truth.add(record(5, "f", 5))),
-                of("SI9", told -> told.doubtful.resolved(false, 4)),
-                of(
-                        "SI14",
-                        told -> {
-                            // An earlier owner's record is stored after those of a later owner.
-                            Append late = told.history.append(List.of("late"), 100, null, 0);
-                            late.sent();
-                            late.acknowledged(110, 5, 0);
-                            told.truth.add(record(5, "late", 5));
-                        }),
-                of(
-                        "SI18",
-                        told -> {
-                            // A record was acknowledged before the records that precede it were submitted.
-                            Append late = told.history.append(List.of("early"), 1, null, 0);
-                            late.sent();
-                            late.acknowledged(5, 5, 1);
-                            told.truth.add(record(5, "early", 5));
-                        }),
-                of("SI26", told -> {
-                    told.history.head(3);
-                    told.history.head(2);
+                of("SI9", example -> example.truth.add(record(5, "f", 5))),
+                of("SI9", example -> example.doubtful.resolved(false, 4)),
+                of("SI14", example -> {
+                    // An earlier owner's record is stored after those of a later owner.
+                    Append late = example.history.append(List.of("late"), 100, null, 0);
+                    late.sent();
+                    late.acknowledged(110, 5, 0);
+                    example.truth.add(record(5, "late", 5));
                 }),
-                of("SI1", told -> told.history.reading(0).gaps(List.of(new Gap(0, 2, Gap.Reason.LOST)))));
+                of("SI18", example -> {
+                    // A record was acknowledged before the records that precede it were submitted.
+                    Append late = example.history.append(List.of("early"), 1, null, 0);
+                    late.sent();
+                    late.acknowledged(5, 5, 1);
+                    example.truth.add(record(5, "early", 5));
+                }),
+                of("SI26", example -> {
+                    example.history.head(3);
+                    example.history.head(2);
+                }),
+                of("SI1", example -> example.history.reading(0).gaps(List.of(new Gap(0, 2, Gap.Reason.LOST)))));
     }
 }

@@ -16,16 +16,16 @@ class StreamSimulationTest {
 
     @Test
     void noInvariantBreaks() {
-        holds(FIRST_SEED, RUNS);
+        assertInvariantsHold(FIRST_SEED, RUNS);
     }
 
     @Test
     @Tag("long")
-    void norInManyMoreSchedules() {
-        holds(FIRST_SEED + RUNS, 54_000);
+    void noInvariantBreaksInManyMoreSchedules() {
+        assertInvariantsHold(FIRST_SEED + RUNS, 54_000);
     }
 
-    private static void holds(long first, int runs) {
+    private static void assertInvariantsHold(long first, int runs) {
         Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2)
                 .run(new StreamScenario(), first, runs, new Options(0, false));
 

@@ -111,7 +111,7 @@ class StreamsTest {
     }
 
     @Test
-    void carriesOnAfterALedgerFailed() {
+    void continuesAfterALedgerFailed() {
         for (boolean arrived : new boolean[] {true, false}) {
             String name = "s" + arrived;
             world.await(namespace.create(name, StreamConfig.DEFAULT));
@@ -136,7 +136,7 @@ class StreamsTest {
     }
 
     @Test
-    void waitsForStorageAndThenGoesOn() {
+    void waitsForStorageAndThenContinues() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.ledgers.failCreates(3);
@@ -145,7 +145,7 @@ class StreamsTest {
     }
 
     @Test
-    void givesUpWhenStorageStaysAway() {
+    void failsWhenStorageStaysUnavailable() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.ledgers.failCreates(1_000_000);
@@ -174,7 +174,7 @@ class StreamsTest {
     }
 
     @Test
-    void aRecordThatTheBookiesDoNotTakeFailsAloneAndSmallOnesAreNotPutTogetherToMoreThanTheyTake() {
+    void aRecordAboveTheBookiesLimitFailsAloneAndBatchesStayBelowThatLimit() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of(new byte[300_000])));
@@ -196,7 +196,7 @@ class StreamsTest {
     }
 
     @Test
-    void batchesThatWereFilledBeforeTheBookiesTookLessAreDivided() {
+    void pendingBatchesAreSplitWhenTheBookiesLimitDrops() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("first")));
@@ -221,7 +221,7 @@ class StreamsTest {
     }
 
     @Test
-    void aWriterWhoseLedgerFailedAndThatHasNothingToStoreGoesOn() {
+    void anIdleWriterContinuesAfterItsLedgerFailed() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         CompletableFuture<AppendResult> first = writer.append(LogRecord.of("first"));
@@ -238,7 +238,7 @@ class StreamsTest {
     }
 
     @Test
-    void aFlushBehindABatchThatWasDividedIsAnswered() {
+    void aFlushAfterASplitBatchCompletes() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("first")));
@@ -263,7 +263,7 @@ class StreamsTest {
     }
 
     @Test
-    void everyAppendIsAnsweredWhereOneFitsNoLedgerAnyMore() {
+    void everyAppendCompletesWhenOneNoLongerFitsAnyLedger() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("first")));
@@ -300,7 +300,7 @@ class StreamsTest {
     }
 
     @Test
-    void refusesWhatDoesNotFitTheQueueUnlessItMayWait() {
+    void aFullQueueRejectsAppendsUnlessTheyMayWait() {
         world.config = world.config.withWriter(world.config.writer().withQueueSizeMax(DataSize.kibibytes(100)));
         Namespace tight = world.process("b");
         world.await(tight.create("s", StreamConfig.DEFAULT));
@@ -351,7 +351,7 @@ class StreamsTest {
     }
 
     @Test
-    void startsWhereItIsTold() {
+    void aReaderStartsAtTheRequestedPosition() {
         world.await(namespace.create("s", SMALL.withInitialOffset(100)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 100; i++) {
@@ -386,7 +386,7 @@ class StreamsTest {
     }
 
     @Test
-    void keepsTheCallersOrderingNumbers() {
+    void keepsTheCallersTxids() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withTxidMode(TxidMode.APPLICATION)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
 
@@ -434,7 +434,7 @@ class StreamsTest {
     }
 
     @Test
-    void takesOverFromAProcessThatVanished() {
+    void takesOverFromACrashedProcess() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter first = world.await(namespace.openWriter("s"));
         world.await(first.append(LogRecord.of("a")));
@@ -467,7 +467,7 @@ class StreamsTest {
     }
 
     @Test
-    void namesComeAndGo() {
+    void namesCanBeCreatedListedAndDeleted() {
         world.await(namespace.create("b/two", StreamConfig.DEFAULT));
         world.await(namespace.create("a", StreamConfig.DEFAULT));
         world.await(namespace.create("b/ön%e", StreamConfig.DEFAULT));

@@ -66,7 +66,7 @@ class TruncationTest {
     }
 
     @Test
-    void oldSegmentsStandInPagesThatGoWithThem() {
+    void pagesAreDeletedWithTheirSegments() {
         append(200);
         int most = pages().size();
         assertThat(most).isGreaterThan(4);
@@ -91,7 +91,7 @@ class TruncationTest {
     }
 
     @Test
-    void readersSeeNothingBeforeTheHeadAndLedgersGoAfterTheirGrace() {
+    void readersSeeNothingBeforeTheHeadAndLedgersAreDeletedAfterTheReadGrace() {
         world.janitor();
         int before = ledgers();
 
@@ -114,7 +114,7 @@ class TruncationTest {
     }
 
     @Test
-    void aSegmentThatWasBeingWrittenWhenItWasTruncatedGoesOnceItHasEnded() {
+    void aTruncatedOpenSegmentIsDeletedOnceItHasEnded() {
         world.janitor();
         world.await(namespace.truncate("s", StartPosition.tail()));
         for (int i = 0; i < 2; i++) {
@@ -146,7 +146,7 @@ class TruncationTest {
     }
 
     @Test
-    void theNextOwnerGoesOnBehindWhatIsLeft() {
+    void theNextOwnerContinuesAfterTheRemainingRecords() {
         world.await(namespace.truncate("s", StartPosition.offset(95)));
         world.world.node("a").kill();
 
@@ -158,7 +158,7 @@ class TruncationTest {
     }
 
     @Test
-    void aReaderThatIsOvertakenStopsOrSaysWhatItSkipped() {
+    void aReaderBehindTheHeadFailsOrReportsAGap() {
         StreamReader strict = world.await(namespace.openReader("s", StartPosition.head()));
         StreamReader lenient = world.await(
                 namespace.openReader("s", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.TRUNCATED)));
@@ -197,7 +197,7 @@ class TruncationTest {
     }
 
     @Test
-    void retentionLetsOldSegmentsGo() {
+    void retentionDeletesOldSegments() {
         world.janitor();
         world.await(namespace.configure("s", config -> config.withRetention(Retention.of(Duration.ofHours(1)))));
         world.world.runFor(Duration.ofMinutes(50));
@@ -213,7 +213,7 @@ class TruncationTest {
     }
 
     @Test
-    void retentionBySizeWaitsForWhatIsUnread() {
+    void retentionBySizeKeepsUnreadRecords() {
         world.janitor();
         StreamCursor cursor = world.await(namespace.openCursor("s", "reports", CursorOptions.DEFAULT));
         world.await(cursor.commit(40));
@@ -270,7 +270,7 @@ class TruncationTest {
     }
 
     @Test
-    void oneJanitorWorksAndAnotherGoesOnWhenItIsGone() {
+    void aStandbyJanitorTakesOver() {
         Janitor first = world.janitor();
         world.world.runFor(Duration.ofMinutes(1));
         world.janitor();
@@ -284,7 +284,7 @@ class TruncationTest {
     }
 
     @Test
-    void aLostSegmentTakesNothingElseAlong() {
+    void aLostSegmentDoesNotAffectOtherSegments() {
         world.await(namespace.create(
                 "lossy",
                 StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE)));

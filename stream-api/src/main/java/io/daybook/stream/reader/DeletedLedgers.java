@@ -4,7 +4,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerId;
 import io.daybook.stream.metadata.SegmentInfo;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,12 +20,12 @@ import org.slf4j.LoggerFactory;
 final class DeletedLedgers {
     private static final Logger LOG = LoggerFactory.getLogger(DeletedLedgers.class);
 
-    private final StreamRecords records;
+    private final StreamMetadataHandle records;
     private final Loop loop;
     private final Duration timeout;
     private @Nullable LedgerId stillListed;
 
-    DeletedLedgers(StreamRecords records, Loop loop, Duration timeout) {
+    DeletedLedgers(StreamMetadataHandle records, Loop loop, Duration timeout) {
         this.records = records;
         this.loop = loop;
         this.timeout = timeout;

@@ -5,7 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the reader's loop.
  */
 final class MetadataFollower {
-    private final StreamRecords records;
+    private final StreamMetadataHandle records;
     private final Loop loop;
     private final Duration timeout;
     private final Listener listener;
@@ -31,7 +31,8 @@ final class MetadataFollower {
     private boolean reloadScheduled;
     private boolean closed;
 
-    MetadataFollower(StreamRecords records, Loop loop, Duration timeout, StreamMetadata metadata, Listener listener) {
+    MetadataFollower(
+            StreamMetadataHandle records, Loop loop, Duration timeout, StreamMetadata metadata, Listener listener) {
         this.records = records;
         this.loop = loop;
         this.timeout = timeout;

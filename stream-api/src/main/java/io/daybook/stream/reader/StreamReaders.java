@@ -17,8 +17,8 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
-import io.daybook.stream.metadata.StreamRecords;
 import io.daybook.stream.reader.TailQuery.Tail;
 import java.time.Duration;
 import java.util.Objects;
@@ -77,17 +77,18 @@ public final class StreamReaders {
         Promise<Tail> found = loop.promise();
         loop.onFailure(bug -> found.completeExceptionally(internalError(stream, bug)));
         loop.execute(() -> Futures.whenDone(
-                queryTail(stream, new StreamRecords(store, stream, loop), loop, skipsDeleted),
+                queryTail(stream, new StreamMetadataHandle(store, stream, loop), loop, skipsDeleted),
                 loop,
                 (tail, failure) -> complete(found, tail, failure)));
         return found;
     }
 
-    private CompletableFuture<Tail> queryTail(StreamId stream, StreamRecords records, Loop loop) {
+    private CompletableFuture<Tail> queryTail(StreamId stream, StreamMetadataHandle records, Loop loop) {
         return queryTail(stream, records, loop, false);
     }
 
-    private CompletableFuture<Tail> queryTail(StreamId stream, StreamRecords records, Loop loop, boolean skipsDeleted) {
+    private CompletableFuture<Tail> queryTail(
+            StreamId stream, StreamMetadataHandle records, Loop loop, boolean skipsDeleted) {
         return TailQuery.ask(records, ledgers, loop, TIMEOUT, skipsDeleted)
                 .thenApply(tail -> tail.atLeast(knownTail.applyAsLong(stream)));
     }
@@ -107,7 +108,7 @@ public final class StreamReaders {
         Promise<StreamReader> opened = loop.promise();
         loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
-        StreamRecords records = new StreamRecords(store, stream, loop);
+        StreamMetadataHandle records = new StreamMetadataHandle(store, stream, loop);
         loop.execute(() -> Futures.whenDone(
                 resolveOffset(stream, start, skipsTruncated, records, loop), loop, (position, failure) -> {
                     if (position == null) {
@@ -147,7 +148,7 @@ public final class StreamReaders {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<Long> resolved = loop.promise();
         loop.onFailure(bug -> resolved.completeExceptionally(internalError(stream, bug)));
-        StreamRecords records = new StreamRecords(store, stream, loop);
+        StreamMetadataHandle records = new StreamMetadataHandle(store, stream, loop);
         loop.execute(() -> Futures.whenDone(
                 resolveOffset(stream, start, true, records, loop),
                 loop,
@@ -165,7 +166,7 @@ public final class StreamReaders {
     private record ResolvedOffset(StreamMetadata metadata, long offset) {}
 
     private Promise<ResolvedOffset> resolveOffset(
-            StreamId stream, StartPosition start, boolean skipsTruncated, StreamRecords records, Loop loop) {
+            StreamId stream, StartPosition start, boolean skipsTruncated, StreamMetadataHandle records, Loop loop) {
         Promise<ResolvedOffset> found = loop.promise();
         PositionToken token = start.token();
         if (token != null && !token.stream().equals(stream)) {
@@ -190,7 +191,7 @@ public final class StreamReaders {
             StartPosition start,
             boolean skipsTruncated,
             StreamMetadata metadata,
-            StreamRecords records,
+            StreamMetadataHandle records,
             Loop loop,
             Promise<ResolvedOffset> found) {
         long value = start.value();
@@ -234,7 +235,7 @@ public final class StreamReaders {
     /** Queries the tail, and completes {@code found} with the offset that {@code choice} computes from it. */
     private void resolveAgainstTail(
             StreamMetadata metadata,
-            StreamRecords records,
+            StreamMetadataHandle records,
             Loop loop,
             Promise<ResolvedOffset> found,
             ToLongFunction<Tail> choice) {

@@ -13,7 +13,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
 import java.time.Duration;
@@ -33,7 +33,7 @@ public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
     private static final long RETRY_BACKOFF_NANOS = 100_000_000;
 
-    private final StreamRecords records;
+    private final StreamMetadataHandle records;
     private final LedgerClient ledgers;
     private final Loop loop;
     private final Deadline deadline;
@@ -41,7 +41,8 @@ public final class TailQuery {
     private final boolean skipsDeleted;
     private final List<LedgerId> notFound = new ArrayList<>(0);
 
-    private TailQuery(StreamRecords records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
+    private TailQuery(
+            StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
         this.skipsDeleted = skipsDeleted;
         this.records = records;
         this.ledgers = ledgers;
@@ -65,7 +66,7 @@ public final class TailQuery {
     }
 
     /** Starts a query. Must be called on {@code loop}. Fails with {@code Deleted} or {@code Unavailable}. */
-    public static Promise<Tail> ask(StreamRecords records, LedgerClient ledgers, Loop loop, Duration timeout) {
+    public static Promise<Tail> ask(StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout) {
         return ask(records, ledgers, loop, timeout, false);
     }
 
@@ -75,7 +76,7 @@ public final class TailQuery {
      * @param skipsDeleted whether to treat an open segment whose ledger is missing as empty
      */
     static Promise<Tail> ask(
-            StreamRecords records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
+            StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
         TailQuery query = new TailQuery(records, ledgers, loop, timeout, skipsDeleted);
         query.start();
         return query.result;

@@ -19,7 +19,7 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +84,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             @Nullable PositionToken hint,
             ReaderConfig config,
             ReaderOptions options,
-            StreamRecords records,
+            StreamMetadataHandle records,
             StreamMetadata metadata,
             LedgerClient ledgers,
             Loop loop,

@@ -7,7 +7,7 @@ import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,7 @@ final class OwnerLease {
     }
 
     private final OwnerMutations mutations;
-    private final StreamRecords records;
+    private final StreamMetadataHandle records;
     private final Loop loop;
     private final long leaseNanos;
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(0);
@@ -59,7 +59,7 @@ final class OwnerLease {
     private boolean ended;
 
     /** @param claimedNanos a time before the stream was claimed */
-    OwnerLease(OwnerMutations mutations, StreamRecords records, Loop loop, Duration lease, long claimedNanos) {
+    OwnerLease(OwnerMutations mutations, StreamMetadataHandle records, Loop loop, Duration lease, long claimedNanos) {
         this.mutations = mutations;
         this.records = records;
         this.loop = loop;

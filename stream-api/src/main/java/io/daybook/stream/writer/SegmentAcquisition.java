@@ -19,7 +19,7 @@ import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class SegmentAcquisition {
     private static final long LOOK_AGAIN_NANOS = 1_000_000_000;
 
-    private final StreamRecords records;
+    private final StreamMetadataHandle records;
     private final LedgerClient ledgers;
     private final Ownership ownership;
     private final WriterConfig settings;
@@ -51,7 +51,7 @@ final class SegmentAcquisition {
 
     /** @param caller fails when nobody wants the stream any more */
     SegmentAcquisition(
-            StreamRecords records,
+            StreamMetadataHandle records,
             LedgerClient ledgers,
             Ownership ownership,
             WriterConfig settings,

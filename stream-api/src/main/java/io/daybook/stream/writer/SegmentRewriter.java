@@ -20,7 +20,7 @@ import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.record.BatchStamp;
 import io.daybook.stream.record.ControlRecord;
@@ -57,7 +57,7 @@ public final class SegmentRewriter {
     private final String namespace;
     private final StreamMetadata stream;
     private final SegmentInfo segment;
-    private final StreamRecords records;
+    private final StreamMetadataHandle records;
     private final LedgerClient ledgers;
     private final UpkeepMutations mutations;
     private final CheckedClock clock;
@@ -69,7 +69,7 @@ public final class SegmentRewriter {
             String namespace,
             StreamMetadata stream,
             SegmentInfo segment,
-            StreamRecords records,
+            StreamMetadataHandle records,
             LedgerClient ledgers,
             UpkeepMutations mutations,
             CheckedClock clock,

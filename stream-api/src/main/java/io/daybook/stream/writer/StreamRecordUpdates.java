@@ -10,7 +10,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.record.TailState;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -50,7 +50,7 @@ final class StreamRecordUpdates {
         }
     };
 
-    private final StreamRecords records;
+    private final StreamMetadataHandle records;
     private final Loop loop;
     private final Consumer<StreamException> onRefused;
     private final ArrayDeque<Job> jobs = new ArrayDeque<>();
@@ -59,7 +59,8 @@ final class StreamRecordUpdates {
     private boolean stopped;
 
     /** Tells {@code onRefused} when the record turns out not to be ours any more. */
-    StreamRecordUpdates(StreamRecords records, Loop loop, StreamMetadata record, Consumer<StreamException> onRefused) {
+    StreamRecordUpdates(
+            StreamMetadataHandle records, Loop loop, StreamMetadata record, Consumer<StreamException> onRefused) {
         this.records = records;
         this.loop = loop;
         this.record = record;
@@ -93,7 +94,7 @@ final class StreamRecordUpdates {
      * Removes the owner from the stream's metadata and changes nothing else. This is retried for as long as the process
      * lives, also while the metadata is unreadable, because until then other writers need force to take the stream.
      */
-    static void giveBack(StreamRecords records, OwnerMutations owner, Loop loop) {
+    static void giveBack(StreamMetadataHandle records, OwnerMutations owner, Loop loop) {
         Deadline never = Deadline.after(loop.clock(), PATIENCE);
         Mutation release =
                 owner.release(null, TailState.initial(0), true, loop.clock().millis());

@@ -15,8 +15,8 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.Ownership;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
-import io.daybook.stream.metadata.StreamRecords;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.Objects;
@@ -97,7 +97,7 @@ public final class StreamWriters {
             return opened;
         }
         loop.execute(() -> {
-            StreamRecords records = new StreamRecords(store, stream, loop);
+            StreamMetadataHandle records = new StreamMetadataHandle(store, stream, loop);
             long asked = loop.clock().nanos();
             SegmentAcquisition acquisition =
                     new SegmentAcquisition(records, ledgers, ownership, settings, options, claims, opened, clock, loop);

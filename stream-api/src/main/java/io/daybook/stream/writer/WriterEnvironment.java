@@ -10,7 +10,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.OwnerMutations;
-import io.daybook.stream.metadata.StreamRecords;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 
@@ -22,7 +22,7 @@ record WriterEnvironment(
         StreamConfig config,
         WriterConfig settings,
         LedgerClient ledgers,
-        StreamRecords records,
+        StreamMetadataHandle records,
         OwnerMutations mutations,
         ProducerTable producers,
         OwnerLease lease,

@@ -399,7 +399,9 @@ public final class OwnedStreams implements AutoCloseable {
         return Async.on(loop, () -> placement.states(table::state));
     }
 
-    /** Releases all streams, after storing the appends in flight. A stream that is being opened is released once open. */
+    /**
+     * Releases all streams, after storing the appends in flight. A stream that is being opened is released once open.
+     */
     @Override
     public void close() {
         loop.run(() -> {

@@ -83,8 +83,8 @@ final class OwnershipTable {
     }
 
     /**
-     * Adds an entry for a stream that has none, and starts to acquire the stream in a later task, so that the caller can
-     * first add its waiter.
+     * Adds an entry for a stream that has none, and starts to acquire the stream in a later task, so that the caller
+     * can first add its waiter.
      *
      * @param first OFFERING to ask the proxies that placement prefers first, or OPENING to skip them
      */
@@ -143,7 +143,9 @@ final class OwnershipTable {
         });
     }
 
-    /** Opens a writer. Waits for the current owner unless that is a live proxy, to which the client can be redirected. */
+    /**
+     * Opens a writer. Waits for the current owner unless that is a live proxy, to which the client can be redirected.
+     */
     private Promise<StreamWriter> openWriter(LogStream stream, String deadProxy) {
         return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT))
                 .recoverWith(StreamException.Owned.class, other -> {
@@ -243,7 +245,9 @@ final class OwnershipTable {
         }
     }
 
-    /** Resolves the names of all owned streams, and releases those whose name now refers to another stream or to none. */
+    /**
+     * Resolves the names of all owned streams, and releases those whose name now refers to another stream or to none.
+     */
     void releaseRenamed() {
         for (OwnedStream stream : owned()) {
             loop.<LogStream>adopt(namespace.open(stream.name))

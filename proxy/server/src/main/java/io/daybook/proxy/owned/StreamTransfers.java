@@ -99,8 +99,8 @@ public final class StreamTransfers {
     }
 
     /**
-     * Hands all streams to other proxies, and declines new ones until {@link #resume}. A stream that no proxy accepts is
-     * released. A stream that is being opened is handed over once it is open, which this method does not wait for.
+     * Hands all streams to other proxies, and declines new ones until {@link #resume}. A stream that no proxy accepts
+     * is released. A stream that is being opened is handed over once it is open, which this method does not wait for.
      */
     public Promise<Void> drain() {
         return run(() -> {

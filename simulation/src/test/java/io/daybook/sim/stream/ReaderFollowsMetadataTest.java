@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
  * Tests that a waiting reader follows the stream's current metadata, regardless of the segment it was reading and the
  * state of that segment's ledger.
  */
-class ReaderFollowsRecordTest {
+class ReaderFollowsMetadataTest {
     // Much shorter than the timeout of any poll or periodic check.
     private static final Duration SOON = Duration.ofSeconds(2);
 
@@ -37,7 +37,7 @@ class ReaderFollowsRecordTest {
     private Namespace reading = world.process("reader");
 
     @Test
-    void leavesASuccessorThatACloseTookOutOfTheRecord() {
+    void leavesAPreparedSegmentThatACloseHasRemoved() {
         for (long seed = 1; seed <= 20; seed++) {
             // The seed decides whether the reader has reached the prepared segment before the close.
             world = new StreamWorld(seed);
@@ -71,7 +71,7 @@ class ReaderFollowsRecordTest {
     }
 
     @Test
-    void saysAtOnceThatWhatItWaitedForIsLost() {
+    void reportsImmediatelyThatTheAwaitedSegmentIsLost() {
         LogStream stream = world.await(reading.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(world.process("a").openWriter("s"));
         world.await(writer.append(LogRecord.of("one")));
@@ -89,7 +89,7 @@ class ReaderFollowsRecordTest {
     }
 
     @Test
-    void saysThatARecordTellsOfMoreThanThereIs() {
+    void reportsASegmentThatIsShorterThanItsMetadataSays() {
         LogStream stream = world.await(reading.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(world.process("a").openWriter("s"));
         world.await(writer.append(LogRecord.of("one")));
@@ -126,7 +126,7 @@ class ReaderFollowsRecordTest {
     }
 
     @Test
-    void aStreamMadeAnewUnderTheSameNameIsAnother() {
+    void aRecreatedStreamIsADifferentStream() {
         world.await(reading.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(world.process("a").openWriter("s"));
         world.await(writer.append(LogRecord.of("old")));
@@ -177,7 +177,7 @@ class ReaderFollowsRecordTest {
 
     /** Metadata that has outlived its cluster refers to ledger ids that now belong to other streams. */
     @Test
-    void aRecordThatNamesTheLedgerOfAnotherStreamHarmsNobody() {
+    void metadataThatRefersToTheLedgerOfAnotherStreamDoesNotHarmThatStream() {
         LogStream old = world.await(reading.create("old", StreamConfig.DEFAULT));
         world.await(world.await(world.process("a").openWriter("old")).append(LogRecord.of("one")));
         world.world.node("a").kill();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests a proxy that owns a stream while another process renames it. */
-class RenamedOwnTest {
+class RenamedOwnedStreamTest {
     private static final String PROXY = "http://proxy";
 
     private final StreamWorld world = new StreamWorld(9);
@@ -39,7 +39,7 @@ class RenamedOwnTest {
     }
 
     @Test
-    void whoAppendsByNameReachesTheStreamThatHasItNow() {
+    void anAppendByNameReachesTheStreamThatNowHasTheName() {
         world.await(others.create("old"));
         world.world.runFor(Duration.ofMillis(100));
         append("old", "b");
@@ -49,7 +49,7 @@ class RenamedOwnTest {
     }
 
     @Test
-    void theStreamCanBeHadAtOnceUnderItsNewName() {
+    void theStreamIsImmediatelyWritableUnderItsNewName() {
         append("new", "b");
 
         assertThat(world.readAll(others, "new")).hasSize(2);

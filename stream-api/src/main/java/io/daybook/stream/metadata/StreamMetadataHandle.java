@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: belongs to one loop.
  */
-public final class StreamRecords {
+public final class StreamMetadataHandle {
     private static final long BACKOFF_NANOS_MIN = 20_000_000;
     private static final long BACKOFF_NANOS_MAX = 1_000_000_000;
 
@@ -38,17 +38,22 @@ public final class StreamRecords {
     private @Nullable Versioned<StreamMetadata> cachedMetadata;
     private long cachedSession;
 
-    /** Replaces the metadata if it has the expected version, with the contract of {@link StreamMetadataStore#replace}. */
+    /**
+     * Replaces the metadata if it has the expected version, with the contract of {@link StreamMetadataStore#replace}.
+     */
     public interface ConditionalWrite {
         Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion);
     }
 
-    public StreamRecords(StreamMetadataStore store, StreamId stream, Loop loop) {
+    public StreamMetadataHandle(StreamMetadataStore store, StreamId stream, Loop loop) {
         this(store, stream, (next, version) -> store.replace(next, version, loop), loop);
     }
 
-    /** Creates an instance that writes through {@code conditionalWrite}, which may add operations to the transaction. */
-    public StreamRecords(StreamMetadataStore store, StreamId stream, ConditionalWrite conditionalWrite, Loop loop) {
+    /**
+     * Creates an instance that writes through {@code conditionalWrite}, which may add operations to the transaction.
+     */
+    public StreamMetadataHandle(
+            StreamMetadataStore store, StreamId stream, ConditionalWrite conditionalWrite, Loop loop) {
         this.conditionalWrite = conditionalWrite;
         this.store = store;
         this.stream = stream;
