@@ -2,10 +2,8 @@ package io.daybook.ledger.metadata.zookeeper;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.KeeperException.Code;
-import org.apache.zookeeper.Op;
-import org.apache.zookeeper.ZooKeeper;
 
 /**
  * Makes reads linearizable by committing a transaction that changes nothing before them.
@@ -17,30 +15,37 @@ import org.apache.zookeeper.ZooKeeper;
  * <p>At most one transaction is in flight. Callers that arrive meanwhile share the next one, because the one in flight
  * may be ordered before a write that they have to see.
  *
- * <p>Thread safety: may be called from any thread. The lock guards the queue, and callbacks run outside it.
+ * <p>Thread safety: may be called from any thread. The lock guards the queue, and futures complete outside it.
  */
 final class QuorumBarrier {
-    private static final List<Op> NO_CHANGE = List.of(Op.check("/", -1));
+    private final ZooKeeperSession session;
 
-    private List<Waiter> waiting = new ArrayList<>();
+    private List<CompletableFuture<Long>> waiting = new ArrayList<>();
     private boolean inFlight;
 
-    private record Waiter(ZooKeeper server, Consumer<Code> done) {}
+    QuorumBarrier(ZooKeeperSession session) {
+        this.session = session;
+    }
 
-    /** Calls {@code done} once a transaction that started after this call was committed through {@code server}. */
-    void await(ZooKeeper server, Consumer<Code> done) {
+    /**
+     * Completes once a transaction that started after this call is committed, with the id of the session in which the
+     * read must follow. Fails as {@link ZooKeeperSession#send} does.
+     */
+    CompletableFuture<Long> await() {
+        CompletableFuture<Long> committed = new CompletableFuture<>();
         synchronized (this) {
-            waiting.add(new Waiter(server, done));
+            waiting.add(committed);
             if (inFlight) {
-                return;
+                return committed;
             }
             inFlight = true;
         }
         startRound();
+        return committed;
     }
 
     private void startRound() {
-        List<Waiter> round;
+        List<CompletableFuture<Long>> round;
         synchronized (this) {
             if (waiting.isEmpty()) {
                 inFlight = false;
@@ -49,16 +54,21 @@ final class QuorumBarrier {
             round = waiting;
             waiting = new ArrayList<>();
         }
-        ZooKeeper server = round.get(round.size() - 1).server();
-        server.multi(NO_CHANGE, (rc, path, context, results) -> finishRound(round, server, Replies.code(rc)), null);
-    }
-
-    private void finishRound(List<Waiter> round, ZooKeeper server, Code code) {
+        long id = session.id();
         // A multi that the root's ACL rejects is still committed, as a failed transaction.
-        Code outcome = code == Code.NOAUTH ? Code.OK : code;
-        for (Waiter waiter : round) {
-            waiter.done().accept(waiter.server() == server ? outcome : Code.SESSIONEXPIRED);
-        }
-        startRound();
+        session.send(
+                        id,
+                        Code.NOAUTH,
+                        (curator, callback) -> curator.transaction()
+                                .inBackground(callback)
+                                .forOperations(curator.transactionOp().check().forPath("/")))
+                .whenComplete((response, failure) -> {
+                    if (failure == null) {
+                        round.forEach(waiter -> waiter.complete(id));
+                    } else {
+                        round.forEach(waiter -> waiter.completeExceptionally(failure));
+                    }
+                    startRound();
+                });
     }
 }

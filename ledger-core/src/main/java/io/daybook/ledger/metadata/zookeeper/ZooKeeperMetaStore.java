@@ -1,38 +1,61 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import static io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.ANY_SESSION;
+
 import io.daybook.base.Internal;
+import io.daybook.base.config.Secret;
 import io.daybook.base.error.FileReason;
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.NotSentException;
+import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.api.CuratorEvent;
+import org.apache.curator.framework.api.transaction.CuratorOp;
+import org.apache.curator.framework.api.transaction.TransactionOp;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
-import org.apache.zookeeper.common.PathUtils;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Metadata in ZooKeeper.
+ * A {@link MetaStore} in ZooKeeper.
  *
- * <p>Each write is carried out at most once: when its reply is lost it fails with AMBIGUOUS, and the caller reads back. While no server answers, an
- * operation waits for a connection, as long as a session lasts without one, then fails with UNAVAILABLE; reads are also repeated for that long.
+ * <p>A write is applied at most once. If its response is lost, it fails with AMBIGUOUS and the caller must read the node
+ * to learn the outcome. While there is no connection, an operation waits for up to the session timeout and then fails
+ * with UNAVAILABLE. A read whose response is lost is repeated within the same time.
  *
- * <p><b>Threads.</b> Safe from any thread; promises, watchers and listeners run on the loop the caller names. {@link #close} waits for the farewell to
- * the server, a second at most.
+ * <p>Thread safety: may be called from any thread. Promises, watches and listeners run on the loop that the caller
+ * passes. {@link #close} blocks for up to one second while the server ends the session.
  *
  * @hidden
  */
@@ -40,272 +63,253 @@ import org.slf4j.LoggerFactory;
 public final class ZooKeeperMetaStore implements MetaStore {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperMetaStore.class);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final int WRITE_BYTES_MAX = 1_000_000; // the server drops a connection that sends 1 MiB
-    private static final int SUSPECT_BYTES = 50_000; // nobody sets a server's limit lower than that
-    // What each of many adds to its path and data: header, version, access list
-    private static final int OPERATION_BYTES = 80;
-    private static final int PROTECTED_AT_ONCE = 100;
-    private static final long ACCESS_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(50));
+    private static final Duration ACL_REFRESH_INTERVAL = Duration.ofSeconds(2);
+    private static final Pattern LOGIN = Pattern.compile("[^:\\s]+:\\S+");
+    private static final int PROTECT_PARALLELISM = 100;
     private static final byte[] EMPTY = {};
+
+    /** By default, a server closes a connection that sends a request of 1 MiB. */
+    private static final int WRITE_BYTES_MAX = 1_000_000;
+
+    /** A write above this size may exceed a server's limit, if an operator has lowered that. */
+    private static final int LARGE_WRITE_BYTES = 50_000;
+
+    /** What each operation of a transaction adds to its path and data: header, version and ACL. */
+    private static final int OPERATION_OVERHEAD_BYTES = 80;
 
     private final MetadataUri uri;
     private final NodeAccess access;
-    private final ZooKeeperWatches watches;
     private final ZooKeeperSession session;
+    private final ZooKeeperWatches watches;
     private final QuorumBarrier barrier;
-    private final long onlySession; // 0: whichever there is
 
-    private ZooKeeperMetaStore(MetadataUri uri, Duration sessionTimeout) {
+    /** The session that all requests must reach, or {@link ZooKeeperSession#ANY_SESSION}. */
+    private final long requiredSession;
+
+    private ZooKeeperMetaStore(MetadataUri uri, Duration sessionTimeout, byte @Nullable [] login) {
         this.uri = uri;
-        this.access = new NodeAccess(uri.root());
-        this.watches = new ZooKeeperWatches();
-        this.session = new ZooKeeperSession(uri, sessionTimeout, watches::connected);
-        this.barrier = new QuorumBarrier();
-        this.onlySession = 0;
+        this.access = new NodeAccess();
+        this.session = new ZooKeeperSession(uri, sessionTimeout, login, access);
+        this.watches = new ZooKeeperWatches(session);
+        this.barrier = new QuorumBarrier(session);
+        this.requiredSession = ANY_SESSION;
     }
 
-    private ZooKeeperMetaStore(ZooKeeperMetaStore whole, long onlySession) {
-        this.uri = whole.uri;
-        this.access = whole.access;
-        this.watches = whole.watches;
-        this.session = whole.session;
-        this.barrier = whole.barrier;
-        this.onlySession = onlySession;
+    private ZooKeeperMetaStore(ZooKeeperMetaStore shared, long requiredSession) {
+        this.uri = shared.uri;
+        this.access = shared.access;
+        this.session = shared.session;
+        this.watches = shared.watches;
+        this.barrier = shared.barrier;
+        this.requiredSession = requiredSession;
     }
 
-    /** Connects, waiting up to 5 seconds; see {@link #open(MetadataUri, Duration, Duration, Loop)}. */
+    /** Connects with a timeout of 5 seconds. See {@link #open(MetadataUri, Duration, Duration, Loop)}. */
     public static Promise<ZooKeeperMetaStore> open(MetadataUri uri, Duration sessionTimeout, Loop loop) {
         return open(uri, sessionTimeout, CONNECT_TIMEOUT, loop);
     }
 
     /**
-     * Connects. Completes on {@code loop}; fails with UNAVAILABLE, leaving nothing behind, when no server has answered after {@code connectTimeout},
-     * and with REFUSED when one did that would not serve us. A server that is silent delays it by half a second.
+     * Connects to ZooKeeper. Each unresponsive server delays the connection by half a second.
      *
-     * @param sessionTimeout after which the servers take a silent client for dead, and we give up waiting for them
+     * @param sessionTimeout how long the servers keep the session of a silent client, and how long an operation waits
+     *     for a connection
+     * @return a promise that completes on {@code loop}. It fails with UNAVAILABLE if no server has responded within
+     *     {@code connectTimeout}, and with REFUSED if a server has rejected this client or the credentials are
+     *     unreadable. A failure releases all resources.
      */
     public static Promise<ZooKeeperMetaStore> open(
             MetadataUri uri, Duration sessionTimeout, Duration connectTimeout, Loop loop) {
-        Promise<ZooKeeperMetaStore> opened = loop.promise();
+        ZooKeeperMetaStore store;
         try {
-            ZooKeeperSession.login(uri);
-        } catch (IOException unusable) {
-            opened.completeExceptionally(new MetaException(
-                    Kind.REFUSED, "cannot log in to ZooKeeper with " + FileReason.of(unusable), unusable));
-            return opened;
+            store = new ZooKeeperMetaStore(uri, sessionTimeout, readLogin(uri.credentials()));
+        } catch (IOException unreadable) {
+            return loop.failed(new MetaException(
+                    Kind.REFUSED, "cannot log in to ZooKeeper with " + FileReason.of(unreadable), unreadable));
         }
-        ZooKeeperMetaStore store = new ZooKeeperMetaStore(uri, sessionTimeout);
-        Watch once = store.session.watch(
+        return Async.withTimeout(loop, connectTimeout, "connecting", store.start())
+                .thenApply(connected -> store)
+                .recoverWith(Exception.class, failure -> {
+                    store.close();
+                    return loop.failed(
+                            failure instanceof TimeoutException ? store.connectFailure(connectTimeout) : failure);
+                });
+    }
+
+    private static byte @Nullable [] readLogin(@Nullable Path file) throws IOException {
+        if (file == null) {
+            return null;
+        }
+        String login = Secret.in(file).reveal();
+        if (!LOGIN.matcher(login).matches()) {
+            throw new FileSystemException(file.toString(), null, "it must contain one line of the form user:password");
+        }
+        return login.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Completes when the first session is connected and the ACL for new nodes is known. */
+    private Promise<Void> start() {
+        Promise<Void> connected = session.loop().promise();
+        session.watch(
                 state -> {
-                    ZooKeeper server = store.session.live();
-                    if (state == Session.CONNECTED && uri.credentials() == null) {
-                        opened.complete(store);
-                    } else if (state == Session.CONNECTED && server != null) {
-                        store.access.follow(
-                                server,
-                                () -> ZooKeeperSession.post(loop, () -> {
-                                    if (opened.complete(store)) {
-                                        store.followAccess(loop);
-                                    }
-                                }));
+                    if (state == Session.CONNECTED || state == Session.RENEWED) {
+                        watches.armAll();
+                        connected.complete(null);
                     }
                 },
-                loop);
-        loop.schedule(connectTimeout.toNanos(), () -> {
-            if (opened.completeExceptionally(store.unopened(connectTimeout))) {
-                store.close();
-            }
-        });
-        opened.whenComplete((done, failure) -> once.close());
-        store.session.start();
-        return opened;
+                session.loop());
+        session.start();
+        return uri.credentials() == null ? connected : connected.thenCompose(done -> followRootAcl());
     }
 
-    private void followAccess(Loop loop) {
-        loop.schedule(ACCESS_NANOS, () -> {
-            ZooKeeper server = session.live();
-            if (server != null) {
-                access.follow(server, () -> {});
-            }
-            if (!session.closed()) {
-                followAccess(loop);
-            }
-        });
+    private Promise<Void> followRootAcl() {
+        // A failed refresh leaves the ACL of new nodes as it is. The session logs the loss of a connection.
+        Supplier<Promise<Void>> refresh = () -> readRootAcl()
+                .recoverWith(MetaException.class, failure -> session.loop().completed(null));
+        new PeriodicTask(session.loop(), "refresh of the ACL", ACL_REFRESH_INTERVAL, refresh)
+                .start(ACL_REFRESH_INTERVAL);
+        return readRootAcl()
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == Kind.REFUSED
+                                ? session.loop().completed(null)
+                                : session.loop().failed(failure));
     }
 
-    private MetaException unopened(Duration connectTimeout) {
+    private Promise<Void> readRootAcl() {
+        return read(
+                        "reading the ACL of " + uri.root(),
+                        session.loop(),
+                        Request.of(uri.root(), CuratorFramework::getACL))
+                .thenAccept(response -> {
+                    if (exists(response)) {
+                        access.setRestricted(!response.getACLList().equals(Ids.OPEN_ACL_UNSAFE));
+                    }
+                });
+    }
+
+    private MetaException connectFailure(Duration connectTimeout) {
         Code refusal = session.refusal();
         return refusal != null
-                ? Replies.failure(refusal, "connecting to ZooKeeper at " + uri.connectString())
+                ? ResultCodes.failure(refusal, "connecting to ZooKeeper at " + uri.connectString())
                 : new MetaException(
                         Kind.UNAVAILABLE,
-                        "no ZooKeeper server answered at %s within %s s; is one running there? './daybook dev' starts a whole cluster, './daybook zookeeper' a server alone"
+                        ("no ZooKeeper server responded at %s within %s s; check that one is running there, or start a"
+                                        + " whole cluster with './daybook dev' or only ZooKeeper with './daybook zookeeper'")
                                 .formatted(uri.connectString(), seconds(connectTimeout)));
     }
 
     @Override
     public Promise<@Nullable Node> get(String path, Loop loop) {
-        return read("reading " + path, loop, (server, call) -> getData(server, path, call));
+        return read("reading " + path, loop, Request.of(path, CuratorFramework::getData))
+                .thenApply(ZooKeeperMetaStore::toNode);
     }
 
     @Override
     public Promise<@Nullable Node> getLinearizable(String path, Loop loop) {
-        return read("reading " + path, loop, (server, call) -> {
-            PathUtils.validatePath(path); // Later, the exception would be thrown on ZooKeeper's thread.
-            barrier.await(server, code -> {
-                if (code == Code.OK) {
-                    getData(server, path, call);
-                } else {
-                    call.failed(code);
-                }
-            });
-        });
-    }
-
-    @Override
-    public Promise<String> create(String path, byte[] data, Mode mode, Loop loop) {
-        return write(
-                "creating " + path,
-                data.length,
-                loop,
-                (server, call) -> server.create(
-                        path,
-                        data,
-                        access.list(),
-                        createMode(mode),
-                        (rc, asked, context, name) -> call.answered(Replies.code(rc), name),
-                        null));
-    }
-
-    @Override
-    public Promise<Void> ensure(String path, Loop loop) {
-        Promise<@Nullable Object> done = read(
-                "creating " + path,
-                loop,
-                (server, call) -> server.exists(
-                        path,
-                        false,
-                        (rc, asked, context, stat) -> {
-                            if (Replies.code(rc) == Code.NONODE) {
-                                createWithParents(server, path, call);
-                            } else {
-                                call.answered(Replies.code(rc), null);
-                            }
-                        },
-                        null));
-        return done.thenAccept(made -> {});
-    }
-
-    @Override
-    public Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop loop) {
-        return write(
-                "writing " + path,
-                data.length,
-                loop,
-                (server, call) -> server.setData(
-                        path,
-                        data,
-                        expectedVersion,
-                        (rc, asked, context, stat) ->
-                                call.answered(Replies.code(rc), stat == null ? null : stat.getVersion()),
-                        null));
-    }
-
-    @Override
-    public Promise<Void> delete(String path, int expectedVersion, Loop loop) {
-        Promise<@Nullable Object> done = write(
-                "deleting " + path,
-                0,
-                loop,
-                (server, call) -> server.delete(
-                        path, expectedVersion, (rc, asked, context) -> call.answered(Replies.code(rc), null), null));
-        return done.thenAccept(deleted -> {});
-    }
-
-    @Override
-    public Promise<Void> multi(List<Op> operations, Loop loop) {
-        List<org.apache.zookeeper.Op> all = operations.stream().map(this::op).toList();
-        String paths = String.join(", ", operations.stream().map(Op::path).toList());
-        Promise<@Nullable Object> done = write(
-                "changing " + paths,
-                bytes(operations),
-                loop,
-                (server, call) ->
-                        server.multi(all, (rc, path, context, results) -> call.answered(Replies.code(rc), null), null));
-        return done.thenAccept(changed -> {});
+        Request request = Request.of(path, CuratorFramework::getData);
+        Supplier<CompletableFuture<CuratorEvent>> attempt = () -> barrier.await()
+                .thenCompose(id ->
+                        session.send(requiredSession == ANY_SESSION ? id : requiredSession, Code.NONODE, request));
+        return execute("reading " + path, true, loop, attempt).thenApply(ZooKeeperMetaStore::toNode);
     }
 
     @Override
     public Promise<@Nullable List<String>> children(String path, Loop loop) {
-        return read(
-                "listing " + path,
-                loop,
-                (server, call) -> server.getChildren(
-                        path, false, (rc, asked, context, names) -> answerNames(call, rc, names), null));
+        return read("listing " + path, loop, Request.of(path, CuratorFramework::getChildren))
+                .thenApply(response -> exists(response)
+                        ? response.getChildren().stream().sorted().toList()
+                        : null);
     }
 
-    /** Where several say so at once, or some nodes are deleted meanwhile, the others are protected all the same. */
+    @Override
+    public Promise<String> create(String path, byte[] data, Mode mode, Loop loop) {
+        return write("creating " + path, data.length, loop, createNode(path, data, mode))
+                .thenApply(CuratorEvent::getName);
+    }
+
+    /** Curator's own creation of parents is not used, because it continues on another thread, in any session. */
+    @Override
+    public Promise<Void> ensure(String path, Loop loop) {
+        String operation = "creating " + path;
+        String parent = path.substring(0, Math.max(0, path.lastIndexOf('/')));
+        Supplier<CompletableFuture<CuratorEvent>> create =
+                () -> session.send(requiredSession, Code.NODEEXISTS, createNode(path, EMPTY, Mode.PERSISTENT));
+        return read(operation, loop, Request.of(path, CuratorFramework::checkExists))
+                .thenCompose(found -> exists(found) ? loop.completed(found) : execute(operation, true, loop, create))
+                .thenAccept(done -> {})
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == Kind.NO_NODE && !parent.isEmpty()
+                                ? ensure(parent, loop).thenCompose(done -> ensure(path, loop))
+                                : loop.failed(failure));
+    }
+
+    @Override
+    public Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop loop) {
+        Request request = (curator, callback) -> curator.setData()
+                .withVersion(expectedVersion)
+                .inBackground(callback)
+                .forPath(path, data);
+        return write("writing " + path, data.length, loop, request)
+                .thenApply(response -> response.getStat().getVersion());
+    }
+
+    @Override
+    public Promise<Void> delete(String path, int expectedVersion, Loop loop) {
+        Request request = Request.of(path, curator -> curator.delete().withVersion(expectedVersion));
+        return write("deleting " + path, 0, loop, request).thenAccept(deleted -> {});
+    }
+
+    @Override
+    public Promise<Void> multi(List<Op> operations, Loop loop) {
+        // Curator rejects an empty transaction.
+        List<Op> all = operations.isEmpty() ? List.of(new Op.CheckVersion("/", ANY_VERSION)) : List.copyOf(operations);
+        String paths = String.join(", ", all.stream().map(Op::path).toList());
+        long bytes = all.stream().mapToLong(ZooKeeperMetaStore::size).sum();
+        Request request = (curator, callback) -> {
+            List<CuratorOp> transaction = new ArrayList<>();
+            for (Op operation : all) {
+                transaction.add(toCurator(operation, curator.transactionOp()));
+            }
+            curator.transaction().inBackground(callback).forOperations(transaction);
+        };
+        return write("changing " + paths, bytes, loop, request).thenAccept(committed -> {});
+    }
+
+    /** Several clients may call this concurrently. Nodes that are deleted meanwhile are skipped. */
     @Override
     public Promise<Void> protect(String path, Loop loop) {
-        Promise<Void> done = loop.promise();
         if (uri.credentials() == null) {
-            done.completeExceptionally(new MetaException(
+            return loop.failed(new MetaException(
                     Kind.REFUSED,
-                    "nobody could use the metadata any more: this client has no credentials; name their file behind the metadata URI, as in %s?credentials=FILE"
+                    ("cannot protect the metadata without credentials, because no client could use it afterwards; add"
+                                    + " their file to the metadata URI, as in %s?credentials=FILE")
                             .formatted(uri)));
-        } else {
-            access.close();
-            ArrayDeque<String> left = new ArrayDeque<>(List.of(path));
-            loop.run(() -> protectNext(left, new AtomicInteger(), done, loop));
         }
-        return done;
+        access.setRestricted(true);
+        return protectAll(new ArrayDeque<>(List.of(path)), loop);
     }
 
-    private void protectNext(ArrayDeque<String> left, AtomicInteger busy, Promise<Void> done, Loop loop) {
-        while (!left.isEmpty() && busy.get() < PROTECTED_AT_ONCE) {
-            String path = left.removeLast(); // the newest: else a million names wait
-            busy.incrementAndGet();
-            Promise<@Nullable List<String>> below =
-                    read("protecting " + path, loop, (server, call) -> protectOne(server, path, call));
-            Futures.whenDone(below, loop, (names, failure) -> {
-                busy.decrementAndGet();
-                if (failure != null) {
-                    done.completeExceptionally(failure);
-                    left.clear();
-                } else if (names != null) {
-                    names.forEach(name -> left.add(path + "/" + name));
-                }
-                protectNext(left, busy, done, loop);
-            });
-        }
-        if (left.isEmpty() && busy.get() == 0) {
-            done.complete(null);
-        }
+    /** Works depth first, so that {@code pending} never holds the paths of all ledgers. */
+    private Promise<Void> protectAll(Deque<String> pending, Loop loop) {
+        List<String> batch = Stream.generate(pending::removeLast)
+                .limit(Math.min(pending.size(), PROTECT_PARALLELISM))
+                .toList();
+        return Async.forEach(loop, batch, PROTECT_PARALLELISM, path -> protectNode(path, pending, loop))
+                .thenCompose(done -> pending.isEmpty() ? loop.<Void>completed(null) : protectAll(pending, loop));
     }
 
-    private void protectOne(ZooKeeper server, String path, Call<@Nullable List<String>> call) {
-        server.setACL(
-                path,
-                access.list(),
-                -1,
-                (rc, asked, context, stat) -> {
-                    Code code = Replies.code(rc);
-                    if (code == Code.OK) {
-                        server.getChildren(
-                                path, false, (got, same, nothing, names) -> answerNames(call, got, names), null);
-                    } else {
-                        call.answered(code == Code.NONODE ? Code.OK : code, null);
+    private Promise<Void> protectNode(String path, Deque<String> pending, Loop loop) {
+        Request request = Request.of(path, curator -> curator.setACL().withACL(Ids.CREATOR_ALL_ACL));
+        return read("protecting " + path, loop, request)
+                .thenCompose(response -> children(path, loop))
+                .thenAccept(names -> {
+                    if (names != null) {
+                        names.forEach(name -> pending.add(path + "/" + name));
                     }
-                },
-                null);
-    }
-
-    private static void answerNames(Call<@Nullable List<String>> call, int rc, @Nullable List<String> names) {
-        Code code = Replies.code(rc);
-        call.answered(
-                code == Code.NONODE ? Code.OK : code,
-                names == null ? null : names.stream().sorted().toList());
+                });
     }
 
     @Override
@@ -319,7 +323,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
     }
 
     @Override
-    public Duration sessionTimeout(Duration asked) {
+    public Duration sessionTimeout(Duration requested) {
         return session.timeout();
     }
 
@@ -335,9 +339,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
 
     @Override
     public void close() {
-        if (!session.closed()) {
-            session.close();
-        }
+        session.close();
     }
 
     @Override
@@ -345,203 +347,129 @@ public final class ZooKeeperMetaStore implements MetaStore {
         return uri.toString();
     }
 
-    /** The connection below, or null while there is none: a test ends its session with it. */
+    /** Returns the ZooKeeper handle in use, or null while there is no connection. Tests end the session through it. */
     @Nullable
     ZooKeeper connection() {
-        return session.live();
+        return session.connection();
     }
 
-    // ---- one operation
+    // ---- executing one request
 
-    /** Hands one request to ZooKeeper, which answers {@code call} on its own thread. */
-    private interface Request<T extends @Nullable Object> {
-        void send(ZooKeeper server, Call<T> call);
+    /** Executes an idempotent request. A missing node is not a failure; see {@link #exists}. */
+    private Promise<CuratorEvent> read(String operation, Loop loop, Request request) {
+        return execute(operation, true, loop, () -> session.send(requiredSession, Code.NONODE, request));
     }
 
-    private <T extends @Nullable Object> Promise<T> read(String what, Loop loop, Request<T> request) {
-        return new Call<>(what, true, 0, loop, request).begin();
-    }
-
-    private <T extends @Nullable Object> Promise<T> write(String what, long bytes, Loop loop, Request<T> request) {
-        Call<T> call = new Call<>(what, false, bytes, loop, request);
+    private Promise<CuratorEvent> write(String operation, long bytes, Loop loop, Request request) {
         if (bytes > WRITE_BYTES_MAX) {
-            call.promise.completeExceptionally(new MetaException(
+            return loop.failed(new MetaException(
                     Kind.REFUSED,
-                    "%s: %d bytes are more than the %d that ZooKeeper takes at once"
-                            .formatted(what, bytes, WRITE_BYTES_MAX)));
-            return call.promise;
+                    "%s: %d bytes exceed the limit of %d for one ZooKeeper request"
+                            .formatted(operation, bytes, WRITE_BYTES_MAX)));
         }
-        return call.begin();
-    }
-
-    /** One operation until its promise completes. */
-    private final class Call<T extends @Nullable Object> {
-        private final String what;
-        private final boolean repeatable;
-        private final long bytes; // of data to be written
-        private final Loop loop;
-        private final Request<T> request;
-        private final Promise<T> promise;
-        private final Deadline deadline;
-
-        Call(String what, boolean repeatable, long bytes, Loop loop, Request<T> request) {
-            this.what = what;
-            this.repeatable = repeatable;
-            this.bytes = bytes;
-            this.loop = loop;
-            this.request = request;
-            this.promise = loop.promise();
-            this.deadline = Deadline.after(loop.clock(), session.timeout());
-        }
-
-        Promise<T> begin() {
-            attempt();
-            return promise;
-        }
-
-        private void attempt() {
-            ZooKeeper server = session.live();
-            if (session.closed()) {
-                fail(new MetaException(Kind.REFUSED, what + ": the metadata client is closed"));
-            } else if (server == null) {
-                later();
-            } else if (onlySession != 0 && server.getSessionId() != onlySession) {
-                fail(new MetaException(Kind.UNAVAILABLE, what + ": the session with ZooKeeper has ended"));
-            } else {
-                try {
-                    request.send(server, this);
-                } catch (IllegalArgumentException malformed) {
-                    fail(new MetaException(Kind.REFUSED, what + ": " + malformed.getMessage(), malformed));
-                }
-            }
-        }
-
-        void answered(Code code, @Nullable T value) {
-            if (code == Code.OK) {
-                ZooKeeperSession.post(loop, () -> promise.complete(value));
-            } else {
-                failed(code);
-            }
-        }
-
-        void failed(Code code) {
-            if (code == Code.THROTTLEDOP || repeatable && Replies.lost(code)) { // a throttled one was not carried out
-                ZooKeeperSession.post(loop, this::later);
-            } else {
-                if (bytes > SUSPECT_BYTES && Replies.lost(code)) {
-                    LOG.warn(
-                            "{}: the connection to ZooKeeper was lost over {} bytes; if that happens again, jute.maxbuffer of its servers is too small:"
-                                    + " leave it at its default of 1 MiB or raise it",
-                            what,
-                            bytes);
-                }
-                fail(Replies.failure(code, what));
-            }
-        }
-
-        private void later() {
-            if (!session.closed() && deadline.expired(loop.clock())) {
-                fail(new MetaException(
-                        Kind.UNAVAILABLE,
-                        "%s: no ZooKeeper server answered at %s for %s s"
-                                .formatted(what, uri.connectString(), seconds(session.timeout()))));
-            } else {
-                loop.schedule(PAUSE_NANOS, this::attempt);
-            }
-        }
-
-        private void fail(MetaException failure) {
-            ZooKeeperSession.post(loop, () -> promise.completeExceptionally(failure));
-        }
-    }
-
-    // ---- what ZooKeeper is asked
-
-    private static void getData(ZooKeeper server, String path, Call<@Nullable Node> call) {
-        server.getData(
-                path,
-                false,
-                (int rc, String asked, Object context, byte[] data, Stat stat) -> {
-                    Code code = Replies.code(rc);
-                    call.answered(
-                            code == Code.NONODE ? Code.OK : code,
-                            code != Code.OK
-                                    ? null
-                                    : new Node(
-                                            data == null ? EMPTY : data,
-                                            stat.getVersion(),
-                                            stat.getCversion(),
-                                            stat.getCtime(),
-                                            stat.getEphemeralOwner()));
-                },
-                null);
-    }
-
-    /** Makes {@code path}, after its parent if need be. Every step may be repeated, so a lost reply begins anew. */
-    private void createWithParents(ZooKeeper server, String path, Call<@Nullable Object> call) {
-        server.create(
-                path,
-                EMPTY,
-                access.list(),
-                CreateMode.PERSISTENT,
-                (rc, asked, context, name) -> {
-                    Code code = Replies.code(rc);
-                    int slash = path.lastIndexOf('/');
-                    if (code == Code.NONODE && slash > 0) {
-                        createParent(server, path, path.substring(0, slash), call);
-                    } else {
-                        call.answered(code == Code.NODEEXISTS ? Code.OK : code, null);
+        return execute(operation, false, loop, () -> session.send(requiredSession, Code.OK, request))
+                .recoverWith(MetaException.class, failure -> {
+                    if (failure.kind() == Kind.AMBIGUOUS && bytes > LARGE_WRITE_BYTES) {
+                        LOG.warn(
+                                "{}: the connection to ZooKeeper was lost during a write of {} bytes; if this happens again,"
+                                        + " raise jute.maxbuffer on the servers to at least its default of 1 MiB",
+                                operation,
+                                bytes);
                     }
-                },
-                null);
+                    return loop.failed(failure);
+                });
     }
 
-    private void createParent(ZooKeeper server, String path, String parent, Call<@Nullable Object> call) {
-        server.create(
-                parent,
-                EMPTY,
-                access.list(),
-                CreateMode.PERSISTENT,
-                (rc, asked, context, name) -> {
-                    Code code = Replies.code(rc);
-                    int slash = parent.lastIndexOf('/');
-                    if (code == Code.NONODE && slash > 0) {
-                        createParent(server, path, parent.substring(0, slash), call);
-                    } else if (code == Code.OK || code == Code.NODEEXISTS) {
-                        createWithParents(server, path, call); // one level is there; begin again at the bottom
-                    } else {
-                        call.failed(code);
-                    }
-                },
-                null);
+    /** Repeats {@code attempt} for up to the session timeout, but only while that cannot apply a write twice. */
+    private Promise<CuratorEvent> execute(
+            String operation, boolean idempotent, Loop loop, Supplier<CompletableFuture<CuratorEvent>> attempt) {
+        Deadline deadline = Deadline.after(loop.clock(), session.timeout());
+        Predicate<Throwable> retryable = failure -> !session.closed() && isRetryable(failure, idempotent);
+        return Retry.until(loop, deadline, BACKOFF, retryable, () -> awaitResponse(operation, attempt.get(), loop))
+                .recoverWith(Exception.class, failure -> loop.failed(translate(failure, operation, idempotent)));
     }
 
-    private org.apache.zookeeper.Op op(Op operation) {
+    private Promise<CuratorEvent> awaitResponse(String operation, CompletableFuture<CuratorEvent> response, Loop loop) {
+        // Even a response that has already arrived goes through the loop's queue, so that responses stay in order.
+        CompletableFuture<CuratorEvent> queued = response.whenCompleteAsync((event, failure) -> {}, loop);
+        // ZooKeeper fails a request well before this timeout, but Curator drops a response with an unknown result code.
+        return Async.withTimeout(loop, session.timeout().multipliedBy(2), operation, queued)
+                .recoverWith(
+                        TimeoutException.class, late -> loop.failed(new KeeperException.OperationTimeoutException()));
+    }
+
+    private boolean isRetryable(Throwable failure, boolean idempotent) {
+        if (failure instanceof NotSentException notSent) {
+            return !notSent.sessionEnded || requiredSession == ANY_SESSION;
+        }
+        // A server does not execute a request that it throttles.
+        Code code = ResultCodes.of(failure);
+        return code == Code.THROTTLEDOP || idempotent && code != null && ResultCodes.isResponseLost(code);
+    }
+
+    private Throwable translate(Throwable failure, String operation, boolean idempotent) {
+        if (isRetryable(failure, idempotent)) {
+            return session.closed()
+                    ? new MetaException(Kind.REFUSED, operation + ": the metadata client is closed")
+                    : new MetaException(
+                            Kind.UNAVAILABLE,
+                            "%s: no ZooKeeper server responded at %s for %s s"
+                                    .formatted(operation, uri.connectString(), seconds(session.timeout())));
+        }
+        if (failure instanceof NotSentException) {
+            return new MetaException(Kind.UNAVAILABLE, operation + ": the ZooKeeper session has ended");
+        }
+        if (failure instanceof IllegalArgumentException) {
+            return new MetaException(Kind.REFUSED, operation + ": " + failure.getMessage(), failure);
+        }
+        return failure instanceof KeeperException keeper ? ResultCodes.failure(keeper.code(), operation) : failure;
+    }
+
+    // ---- conversions
+
+    private static Request createNode(String path, byte[] data, Mode mode) {
+        return (curator, callback) -> curator.create()
+                .withMode(toCreateMode(mode))
+                .inBackground(callback)
+                .forPath(path, data);
+    }
+
+    private static boolean exists(CuratorEvent response) {
+        return response.getResultCode() == Code.OK.intValue();
+    }
+
+    private static @Nullable Node toNode(CuratorEvent response) {
+        if (!exists(response)) {
+            return null;
+        }
+        Stat stat = response.getStat();
+        byte[] data = response.getData() == null ? EMPTY : response.getData();
+        return new Node(data, stat.getVersion(), stat.getCversion(), stat.getCtime(), stat.getEphemeralOwner());
+    }
+
+    private static CuratorOp toCurator(Op operation, TransactionOp builder) throws Exception {
         if (operation instanceof Op.Create create) {
-            return org.apache.zookeeper.Op.create(
-                    create.path(), create.data(), access.list(), createMode(create.mode()));
+            return builder.create().withMode(toCreateMode(create.mode())).forPath(create.path(), create.data());
         }
         if (operation instanceof Op.Set set) {
-            return org.apache.zookeeper.Op.setData(set.path(), set.data(), set.expectedVersion());
+            return builder.setData().withVersion(set.expectedVersion()).forPath(set.path(), set.data());
         }
         if (operation instanceof Op.Delete delete) {
-            return org.apache.zookeeper.Op.delete(delete.path(), delete.expectedVersion());
+            return builder.delete().withVersion(delete.expectedVersion()).forPath(delete.path());
         }
-        return org.apache.zookeeper.Op.check(operation.path(), ((Op.CheckVersion) operation).expectedVersion());
+        return builder.check()
+                .withVersion(((Op.CheckVersion) operation).expectedVersion())
+                .forPath(operation.path());
     }
 
-    private static long bytes(List<Op> operations) {
-        long bytes = 0;
-        for (Op operation : operations) {
-            bytes += OPERATION_BYTES + operation.path().length();
-            bytes += operation instanceof Op.Create create
-                    ? create.data().length
-                    : operation instanceof Op.Set set ? set.data().length : 0;
-        }
-        return bytes;
+    private static long size(Op operation) {
+        byte[] data = operation instanceof Op.Create create
+                ? create.data()
+                : operation instanceof Op.Set set ? set.data() : EMPTY;
+        return OPERATION_OVERHEAD_BYTES + operation.path().length() + data.length;
     }
 
-    private static CreateMode createMode(Mode mode) {
+    private static CreateMode toCreateMode(Mode mode) {
         return switch (mode) {
             case PERSISTENT -> CreateMode.PERSISTENT;
             case EPHEMERAL -> CreateMode.EPHEMERAL;

@@ -1,134 +1,120 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import static io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.ANY_SESSION;
+
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore.Watch;
+import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
-import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.common.PathUtils;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The watches of one client: those for the next change of a node and of its children, however many want to be told, put up again after each event and with
- * each new connection. Every server has these; persistent watches came late, and some watch managers have none.
+ * Provides lasting watches on top of ZooKeeper's one-time watches. Each watched path has one data watch and one child
+ * watch, which all its listeners share. Both are set again after every event and every reconnection. ZooKeeper's
+ * persistent watches are not used, because older servers and some watch managers lack them.
  *
- * <p><b>Threads.</b> Safe from any thread. A lock guards the table; nothing is called inside it but ZooKeeper's queueing of requests.
+ * <p>Thread safety: may be called from any thread. The lock guards the table, and orders the requests for one path.
  */
 final class ZooKeeperWatches implements Watcher {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperWatches.class);
-    private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final Duration THROTTLE_BACKOFF = Duration.ofMillis(100);
 
-    private final SortedMap<String, List<Registration>> byPath = new TreeMap<>(); // guarded by this
-    private @Nullable ZooKeeper server; // guarded by this; the last connection
+    private final ZooKeeperSession session;
+    private final SortedMap<String, List<Registration>> byPath = new TreeMap<>();
 
-    /** Begins to call {@code changed}. Throws IllegalArgumentException if {@code path} is none. */
+    ZooKeeperWatches(ZooKeeperSession session) {
+        this.session = session;
+    }
+
+    /** Starts calling {@code changed}. Throws IllegalArgumentException if {@code path} is not a valid path. */
     synchronized Watch add(String path, Runnable changed, Loop loop) {
-        PathUtils.validatePath(path); // in the table it would fail each new connection
+        PathUtils.validatePath(path);
         Registration registration = new Registration(path, changed, loop);
         List<Registration> all = byPath.computeIfAbsent(path, unwatched -> new ArrayList<>());
         all.add(registration);
-        if (all.size() == 1 && server != null) {
-            arm(server, path);
+        if (all.size() == 1) {
+            arm(path);
         }
         return registration;
     }
 
-    /** A connection stands: puts up every watch. */
-    synchronized void connected(ZooKeeper zooKeeper) {
-        server = zooKeeper;
-        byPath.keySet().forEach(path -> arm(zooKeeper, path));
+    /** Sets all watches again. Must be called after each reconnection. */
+    synchronized void armAll() {
+        byPath.keySet().forEach(this::arm);
     }
 
     @Override
     public void process(WatchedEvent event) {
+        // Events without a node report the state of the connection, which Curator handles.
         switch (event.getType()) {
-            case NodeCreated, NodeDeleted, NodeDataChanged, NodeChildrenChanged -> changed(event.getPath());
-            default -> {} // changes of the session come another way
+            case NodeCreated, NodeDeleted, NodeDataChanged, NodeChildrenChanged -> arm(event.getPath());
+            default -> {}
         }
     }
 
-    private synchronized void changed(String path) {
-        if (server != null && byPath.containsKey(path)) {
-            arm(server, path);
+    /**
+     * Sets both watches and then notifies the listeners, whose reads therefore see every change before the watches. If
+     * the connection is lost, {@link #armAll} repeats this later.
+     */
+    private synchronized void arm(String path) {
+        if (!byPath.containsKey(path)) {
+            return;
         }
-    }
-
-    /** Asks to be told of the next change, and calls everybody once that stands: who reads then sees all that came before. */
-    private void arm(ZooKeeper zooKeeper, String path) {
-        zooKeeper.exists(path, this, (rc, asked, context, stat) -> stands(path, Replies.code(rc)), null);
-        zooKeeper.getChildren(
-                path,
-                this,
-                (int rc, String asked, Object context, List<String> names) -> {
-                    if (stands(path, Replies.code(rc))) {
-                        call(path);
+        Request watchNode = Request.of(path, curator -> curator.checkExists().usingWatcher(this));
+        Request watchChildren =
+                Request.of(path, curator -> curator.getChildren().usingWatcher(this));
+        session.send(ANY_SESSION, Code.NONODE, watchNode)
+                .runAfterBoth(session.send(ANY_SESSION, Code.NONODE, watchChildren), () -> notifyListeners(path))
+                .exceptionally(failure -> {
+                    Code code = ResultCodes.of(failure);
+                    if (code == Code.THROTTLEDOP) {
+                        Async.delay(session.loop(), THROTTLE_BACKOFF).thenRun(() -> arm(path));
+                    } else if (code != null && !ResultCodes.isResponseLost(code)) {
+                        LOG.warn(
+                                "{}",
+                                ResultCodes.failure(code, "watching " + path).getMessage());
+                        notifyListeners(path);
                     }
-                },
-                null);
+                    return null;
+                });
     }
 
-    /** Whether a watch was put up, as far as can be: a busy server is asked again, and a lost reply is made good by the next connection. */
-    private boolean stands(String path, Code code) {
-        if (code == Code.THROTTLEDOP) {
-            later(path);
-            return false;
-        }
-        if (Replies.lost(code)) {
-            return false;
-        }
-        if (code != Code.OK && code != Code.NONODE) {
-            LOG.warn("{}", Replies.failure(code, "watching " + path).getMessage());
-        }
-        return true;
-    }
-
-    private synchronized void later(String path) {
-        List<Registration> all = byPath.getOrDefault(path, List.of());
-        if (!all.isEmpty()) {
-            Loop loop = all.get(0).loop;
-            ZooKeeperSession.post(loop, () -> loop.schedule(AGAIN_NANOS, () -> changed(path)));
-        }
-    }
-
-    private void call(String path) {
-        List<Registration> told;
-        synchronized (this) {
-            told = List.copyOf(byPath.getOrDefault(path, List.of()));
-        }
-        told.forEach(Registration::call);
+    private synchronized void notifyListeners(String path) {
+        byPath.getOrDefault(path, List.of()).forEach(Registration::notifyListener);
     }
 
     private synchronized void remove(Registration registration) {
-        List<Registration> all = byPath.get(registration.path);
-        if (all == null || !all.remove(registration) || !all.isEmpty()) {
-            return;
-        }
-        byPath.remove(registration.path);
-        if (server != null) {
-            server.removeWatches(
-                    registration.path,
-                    this,
-                    WatcherType.Any,
-                    true, // forget it here even if the server cannot be told
-                    (rc, path, context) -> LOG.trace("no longer watching {}: {}", path, Replies.code(rc)),
-                    null);
+        String path = registration.path;
+        List<Registration> all = byPath.get(path);
+        if (all != null && all.remove(registration) && all.isEmpty()) {
+            byPath.remove(path);
+            // A failure can be ignored: a lost connection removes the watches too.
+            Request unwatch = Request.of(
+                    path,
+                    curator -> curator.watchers()
+                            .remove(this)
+                            .ofType(WatcherType.Any)
+                            .locally());
+            session.send(ANY_SESSION, Code.NOWATCHER, unwatch);
         }
     }
 
-    /** Somebody who wants to be told. */
+    /** One listener of one path. */
     private final class Registration implements Watch {
         private final String path;
         private final Runnable changed;
         private final Loop loop;
-        private volatile boolean stopped;
+        private volatile boolean closed;
 
         Registration(String path, Runnable changed, Loop loop) {
             this.path = path;
@@ -136,9 +122,9 @@ final class ZooKeeperWatches implements Watcher {
             this.loop = loop;
         }
 
-        void call() {
+        void notifyListener() {
             ZooKeeperSession.post(loop, () -> {
-                if (!stopped) {
+                if (!closed) {
                     changed.run();
                 }
             });
@@ -146,7 +132,7 @@ final class ZooKeeperWatches implements Watcher {
 
         @Override
         public void close() {
-            stopped = true;
+            closed = true;
             remove(this);
         }
     }

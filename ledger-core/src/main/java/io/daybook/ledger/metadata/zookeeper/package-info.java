@@ -1,11 +1,13 @@
 /**
- * The real twin of the {@code MetaStore} seam: {@link io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore}.
+ * The ZooKeeper implementation of {@code MetaStore}, built on Apache Curator.
  *
- * <p>{@code ZooKeeperSession} finds a server and keeps the session, {@code ServerAddresses} says where to look, {@code ZooKeeperWatches} keeps the watches
- * across sessions, {@code Replies} tells what a result code means. Operations go to ZooKeeper's own asynchronous interface, each write exactly once.
- * Answers arrive on ZooKeeper's threads and are posted to the loop of the one who asked.
+ * <p>{@link io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore} maps operations to Curator's background requests,
+ * and repeats only those that are safe to repeat. {@code ZooKeeperSession} owns the Curator client, and
+ * {@code ZooKeeperWatches} keeps watches registered across events and sessions. Responses arrive on ZooKeeper's event
+ * thread and are passed to the caller's loop.
  *
- * <p>Of the servers only this is relied on: nodes persistent, ephemeral and sequential, versions, multi, sync, and watches that fire once.
+ * <p>The servers must support persistent, ephemeral and sequential nodes, versions, multi, sync and one-time watches.
+ * Curator's recipes are not used, because code above {@code MetaStore} must also run in the simulator.
  */
 @NullMarked
 package io.daybook.ledger.metadata.zookeeper;

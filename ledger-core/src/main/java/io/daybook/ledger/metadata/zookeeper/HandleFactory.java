@@ -1,0 +1,196 @@
+package io.daybook.ledger.metadata.zookeeper;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.ledger.metadata.MetadataUri;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.curator.utils.ZookeeperFactory;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.Watcher.Event.EventType;
+import org.apache.zookeeper.Watcher.Event.KeeperState;
+import org.apache.zookeeper.ZooKeeper;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates the ZooKeeper handles for Curator, and replaces a handle that is stuck. Curator uses one handle at a time,
+ * which is not enough in two cases. In both, this class opens spare handles and makes Curator switch to one that works.
+ *
+ * <ul>
+ *   <li>A server accepts connections but does not respond. ZooKeeper would wait for a share of the session timeout.
+ *       Until a new session is established, a spare is therefore opened to the next server every 500 ms, and the first
+ *       handle that gets a response wins. A server that is merely slow can still win.
+ *   <li>The servers were restored from a backup. They disconnect a client that has seen a newer transaction, but never
+ *       report its session as expired. While a session is suspended, a spare therefore probes the servers, and replaces
+ *       the session if they are behind it.
+ * </ul>
+ *
+ * <p>Thread safety: all state belongs to the session's loop. Connection events are passed to Curator on that loop, so
+ * Curator also replaces expired handles there.
+ */
+final class HandleFactory implements ZookeeperFactory {
+    private static final Logger LOG = LoggerFactory.getLogger(HandleFactory.class);
+    private static final long SPARE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final MetadataUri uri;
+    private final int timeoutMillis;
+    private final byte @Nullable [] login;
+    private final ZooKeeperSession session;
+    private final Loop loop;
+    private final List<Handle> spares = new ArrayList<>();
+
+    /** Curator's handle. Other threads may read it. */
+    private volatile @Nullable Handle current;
+    /** The spare that the next call of {@link #newZooKeeper} returns. */
+    private @Nullable Handle winner;
+
+    private Loop.Timer nextSpare = () -> {};
+
+    HandleFactory(MetadataUri uri, int timeoutMillis, byte @Nullable [] login, ZooKeeperSession session, Loop loop) {
+        this.uri = uri;
+        this.timeoutMillis = timeoutMillis;
+        this.login = login;
+        this.session = session;
+        this.loop = loop;
+    }
+
+    @Override
+    public ZooKeeper newZooKeeper(String servers, int timeout, Watcher curator, boolean readOnly) throws IOException {
+        session.suspend();
+        closeSpares();
+        current = null;
+        Handle next = winner;
+        winner = null;
+        if (next == null) {
+            List<InetSocketAddress> addresses = ServerAddresses.lookUp(uri.servers());
+            nextSpare = loop.schedule(SPARE_DELAY_NANOS, () -> tryServer(addresses, 1));
+            next = new Handle(addresses);
+        }
+        next.curator = curator;
+        current = next;
+        return next.client;
+    }
+
+    /** Returns Curator's handle, or null if none could be created. */
+    @Nullable
+    ZxidClient client() {
+        Handle handle = current;
+        return handle == null ? null : handle.client;
+    }
+
+    /** Starts probing the servers for a restore. */
+    void onSuspended() {
+        closeSpares();
+        nextSpare = loop.schedule(SPARE_DELAY_NANOS, this::probe);
+    }
+
+    /** Closes all spares, and opens no more until the next suspension or the next handle. */
+    void closeSpares() {
+        nextSpare.cancel();
+        spares.forEach(spare -> spare.client.close());
+        spares.clear();
+    }
+
+    private void tryServer(List<InetSocketAddress> addresses, int index) {
+        if (current == null) {
+            session.replaceHandle();
+        } else if (index < addresses.size()) {
+            List<InetSocketAddress> rotated = new ArrayList<>(addresses);
+            Collections.rotate(rotated, -index);
+            openSpare(rotated);
+            nextSpare = loop.schedule(SPARE_DELAY_NANOS, () -> tryServer(addresses, index + 1));
+        }
+    }
+
+    private void probe() {
+        spares.removeIf(spare -> !spare.client.getState().isAlive());
+        if (spares.isEmpty()) {
+            openSpare(ServerAddresses.lookUp(uri.servers()));
+        }
+        nextSpare = loop.schedule(PROBE_INTERVAL_NANOS, this::probe);
+    }
+
+    private void openSpare(List<InetSocketAddress> addresses) {
+        try {
+            Handle spare = new Handle(addresses);
+            if (login != null) {
+                spare.client.addAuthInfo("digest", login);
+            }
+            spares.add(spare);
+        } catch (IOException failure) {
+            LOG.warn("cannot open a second connection to ZooKeeper: {}", failure.getMessage());
+        }
+    }
+
+    private void onSpareResponded(Handle spare, boolean succeeded) {
+        if (!spares.remove(spare)) {
+            return;
+        }
+        ZxidClient stuck = client();
+        boolean suspended = stuck != null && session.id() != 0 && stuck.getSessionId() == session.id();
+        long seenZxid = stuck != null && suspended ? stuck.lastZxid() : 0;
+        // The spare's own session is a transaction that a suspended handle cannot have seen, unless it is ahead.
+        if (!succeeded || suspended && spare.client.lastZxid() > seenZxid) {
+            spare.client.close();
+            return;
+        }
+        if (suspended) {
+            LOG.warn(
+                    "ZooKeeper is at transaction 0x{}, but this client has seen 0x{}: it was restored from a backup or has"
+                            + " lost data; opening a new session",
+                    Long.toHexString(spare.client.lastZxid()),
+                    Long.toHexString(seenZxid));
+        }
+        winner = spare;
+        session.replaceHandle();
+        // Curator has missed the event by which the spare connected.
+        spare.onEvent(new WatchedEvent(EventType.None, KeeperState.SyncConnected, null));
+    }
+
+    /** A ZooKeeper client, with the receiver of its connection events. */
+    private final class Handle {
+        private final ZxidClient client;
+        /** Curator's watcher, or null while this is a spare. */
+        private @Nullable Watcher curator;
+
+        /** Fails if the process has no file descriptor left. */
+        Handle(List<InetSocketAddress> addresses) throws IOException {
+            client = new ZxidClient(
+                    uri.connectString(),
+                    timeoutMillis,
+                    event -> ZooKeeperSession.post(loop, () -> onEvent(event)),
+                    new ServerAddresses(uri.servers(), addresses));
+        }
+
+        void onEvent(WatchedEvent event) {
+            if (session.closed()) {
+                return;
+            }
+            if (curator == null && event.getState() == KeeperState.SyncConnected) {
+                client.sync(
+                        "/",
+                        (code, path, context) ->
+                                ZooKeeperSession.post(loop, () -> onSpareResponded(this, code == Code.OK.intValue())),
+                        null);
+            } else if (curator != null && this == current && event.getState() != KeeperState.AuthFailed) {
+                curator.process(event);
+            } else if (this == current && !client.getState().isAlive()) {
+                // A failed login has killed the handle, which Curator does not replace. If the handle is still alive,
+                // it
+                // continues without a login.
+                session.onRefused(Code.AUTHFAILED);
+                session.suspend();
+                closeSpares();
+                nextSpare = loop.schedule(SPARE_DELAY_NANOS, session::replaceHandle);
+            }
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.daybook.ledger.metadata.zookeeper;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.KeeperException.Code;
+import org.jspecify.annotations.Nullable;
+
+/** Classifies ZooKeeper's result codes, and translates them to {@link MetaException}. */
+final class ResultCodes {
+    private ResultCodes() {}
+
+    /** Returns the result code in {@code failure}, or null if the failure did not come from ZooKeeper. */
+    static @Nullable Code of(Throwable failure) {
+        return Futures.cause(failure) instanceof KeeperException keeper ? keeper.code() : null;
+    }
+
+    /** Returns whether no response arrived. A read can then be repeated, but a write may have been applied. */
+    static boolean isResponseLost(Code code) {
+        return switch (code) {
+            case CONNECTIONLOSS, OPERATIONTIMEOUT, REQUESTTIMEOUT, SESSIONEXPIRED, SESSIONMOVED -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns the exception for a request that is not repeated. */
+    static MetaException failure(Code code, String operation) {
+        Kind kind = switch (code) {
+            case NONODE -> Kind.NO_NODE;
+            case NODEEXISTS -> Kind.NODE_EXISTS;
+            case BADVERSION -> Kind.BAD_VERSION;
+            case NOTEMPTY -> Kind.NOT_EMPTY;
+            default -> isResponseLost(code) ? Kind.AMBIGUOUS : Kind.REFUSED;
+        };
+        return new MetaException(kind, operation + ": " + reason(code), KeeperException.create(code));
+    }
+
+    private static String reason(Code code) {
+        return switch (code) {
+            case NONODE -> "there is no such node";
+            case NODEEXISTS -> "the node already exists";
+            case BADVERSION -> "the node has a different version";
+            case NOTEMPTY -> "the node has children";
+            case NOAUTH ->
+                "the node's ACL denies access to this client; add the file with the cluster's credentials to the"
+                        + " metadata URI, as in zk://HOST/ledgers?credentials=FILE";
+            case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH ->
+                "ZooKeeper requires clients to log in; pass a JAAS configuration with"
+                        + " -Djava.security.auth.login.config, or configure the servers to accept anonymous clients";
+            case QUOTAEXCEEDED -> "ZooKeeper's quota for this path is exceeded; raise the quota";
+            case EPHEMERALONLOCALSESSION ->
+                "ZooKeeper uses local sessions, which cannot create ephemeral nodes; set"
+                        + " localSessionsUpgradingEnabled=true on its servers";
+            case UNIMPLEMENTED -> "this ZooKeeper server is too old; run 3.5 or later";
+            default ->
+                isResponseLost(code)
+                        ? "the response was lost, so the write may or may not have been applied"
+                        : "ZooKeeper rejected the request with " + code + "; check its log";
+        };
+    }
+}
