@@ -9,6 +9,8 @@
   <logger name="org.apache.zookeeper" level="ERROR" />
   <!-- Logs a stack trace for every unreachable server. Commands report connection failures themselves. -->
   <logger name="org.apache.zookeeper.client" level="OFF" />
+  <!-- Repeats the changes of the session, which Daybook logs itself. -->
+  <logger name="org.apache.curator" level="ERROR" />
   <!-- Logs a hex dump of plaintext sent to a TLS port, which may contain a token. -->
   <logger name="com.linecorp.armeria.server.HttpServerPipelineConfigurator" level="ERROR" />
   <!-- At DEBUG, these log whole requests, including tokens and records. -->

@@ -7,11 +7,12 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/** Passes bytes between clients and a server, until it is told to be silent: then it takes connections and whatever they bring, and answers nothing. */
+/** A TCP relay between clients and a server that can drop all traffic, or only the responses, without disconnecting. */
 final class SilentRelay implements AutoCloseable {
     private final ServerSocket listening;
     private final HostPort server;
     private volatile boolean silent;
+    private volatile boolean droppingResponses;
 
     private SilentRelay(HostPort server) throws IOException {
         this.listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -24,11 +25,12 @@ final class SilentRelay implements AutoCloseable {
         return relay;
     }
 
-    /** Stands for a server that never answers. */
+    /** Simulates a server that accepts connections but never responds. */
     static SilentRelay toNobody() throws IOException {
         SilentRelay relay = new SilentRelay(new HostPort("nobody", 1));
         relay.silent = true;
-        return relay; // the system itself takes connections that nobody accepts
+        // The kernel completes the TCP handshake even if accept() is never called.
+        return relay;
     }
 
     HostPort address() {
@@ -39,25 +41,32 @@ final class SilentRelay implements AutoCloseable {
         silent = true;
     }
 
+    void dropResponses(boolean drop) {
+        droppingResponses = drop;
+    }
+
     private void accept() throws IOException {
         while (true) {
             Socket client = listening.accept();
             Socket behind = new Socket(server.host(), server.port());
-            start(() -> copy(client, behind));
-            start(() -> copy(behind, client));
+            start(() -> copy(client, behind, false));
+            start(() -> copy(behind, client, true));
         }
     }
 
-    private void copy(Socket from, Socket to) throws IOException {
+    private void copy(Socket from, Socket to, boolean responses) throws IOException {
         byte[] bytes = new byte[8192];
-        InputStream in = from.getInputStream();
-        for (int n = in.read(bytes); n >= 0; n = in.read(bytes)) {
-            if (!silent) {
-                to.getOutputStream().write(bytes, 0, n);
+        try {
+            InputStream in = from.getInputStream();
+            for (int n = in.read(bytes); n >= 0; n = in.read(bytes)) {
+                if (!silent && !(responses && droppingResponses)) {
+                    to.getOutputStream().write(bytes, 0, n);
+                }
             }
-        }
-        if (!silent) {
-            to.close();
+        } finally {
+            if (!silent) {
+                to.close();
+            }
         }
     }
 
@@ -70,7 +79,7 @@ final class SilentRelay implements AutoCloseable {
             try {
                 work.run();
             } catch (IOException closed) {
-                // the end of a connection, or of the test
+                // The connection or the test has ended.
             }
         });
         thread.setDaemon(true);

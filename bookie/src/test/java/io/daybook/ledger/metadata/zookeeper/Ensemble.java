@@ -1,0 +1,86 @@
+package io.daybook.ledger.metadata.zookeeper;
+
+import io.daybook.base.exec.Awaiting;
+import io.daybook.base.seam.HostPort;
+import io.daybook.ledger.metadata.MetadataUri;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.curator.test.InstanceSpec;
+import org.apache.curator.test.TestingCluster;
+import org.apache.curator.test.TestingZooKeeperServer;
+import org.apache.zookeeper.server.quorum.QuorumPeer;
+import org.apache.zookeeper.server.quorum.QuorumPeer.ServerState;
+
+/** Three ZooKeeper servers in this process, whose leader can be killed and restarted. */
+final class Ensemble implements AutoCloseable {
+    private static final String HOST = "127.0.0.1";
+
+    private final TestingCluster cluster;
+    private TestingZooKeeperServer killed;
+
+    Ensemble(Path directory) throws Exception {
+        List<InstanceSpec> specs = new ArrayList<>();
+        for (int id = 1; id <= 3; id++) {
+            Map<String, Object> settings = Map.of("clientPortAddress", HOST, "maxClientCnxns", "0");
+            // A port or tick time of -1 selects a free port or the default.
+            specs.add(new InstanceSpec(
+                    directory.resolve("server-" + id).toFile(), -1, -1, -1, false, id, -1, -1, settings, HOST));
+            specs.get(id - 1).getDataDirectory().mkdirs();
+        }
+        cluster = new TestingCluster(specs);
+        cluster.start();
+        awaitAllServing();
+    }
+
+    MetadataUri uri() {
+        return new MetadataUri(
+                cluster.getServers().stream().map(Ensemble::address).toList(), null, "/ledgers");
+    }
+
+    HostPort follower() {
+        return address(inState(ServerState.FOLLOWING));
+    }
+
+    /** Stops the leader without a graceful shutdown. The followers then disconnect their clients and hold an election. */
+    void killLeader() {
+        killed = inState(ServerState.LEADING);
+        killed.kill();
+    }
+
+    /** Restarts the killed server, and waits until it has rejoined the ensemble. */
+    void restartKilled() throws Exception {
+        killed.restart();
+        awaitAllServing();
+    }
+
+    @Override
+    public void close() throws IOException {
+        cluster.close();
+    }
+
+    private void awaitAllServing() {
+        Awaiting.until(
+                "all servers are serving", () -> cluster.getServers().stream().allMatch(Ensemble::isServing));
+    }
+
+    private TestingZooKeeperServer inState(ServerState state) {
+        return cluster.getServers().stream()
+                .filter(server -> server.getQuorumPeer().getPeerState() == state)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static boolean isServing(TestingZooKeeperServer server) {
+        QuorumPeer peer = server.getQuorumPeer();
+        return peer != null
+                && peer.getActiveServer() != null
+                && peer.getActiveServer().isRunning();
+    }
+
+    private static HostPort address(TestingZooKeeperServer server) {
+        return new HostPort(HOST, server.getInstanceSpec().getPort());
+    }
+}
