@@ -71,7 +71,7 @@ public final class BookieRegistry implements AutoCloseable {
     public Promise<HostPort> resolve(BookieId bookie, Loop loop) {
         RegisteredBookie known = members().find(bookie);
         if (known != null && known.address() != null) {
-            return Steps.done(loop, known.address());
+            return loop.completed(known.address());
         }
         return Async.on(
                 loop,
@@ -94,7 +94,7 @@ public final class BookieRegistry implements AutoCloseable {
                 loop,
                 () -> store.get(path(bookie, false), loop)
                         .thenCompose(node -> node != null
-                                ? Steps.<@Nullable RegisteredBookie>done(loop, decoded(bookie, false, node))
+                                ? loop.<@Nullable RegisteredBookie>completed(decoded(bookie, false, node))
                                 : store.get(path(bookie, true), loop)
                                         .thenApply(
                                                 retired -> retired == null ? null : decoded(bookie, true, retired))));
@@ -124,16 +124,16 @@ public final class BookieRegistry implements AutoCloseable {
         ConditionalWrites.OwnWriteCheck claim = (node, replyLost) -> own(node) && Arrays.equals(node.data(), data);
         return Async.on(
                 loop,
-                () -> (readOnly ? writes.ensure(root + "/readonly", loop) : Steps.nothing(loop))
+                () -> (readOnly ? writes.ensure(root + "/readonly", loop) : loop.<Void>completed(null))
                         .thenCompose(ready -> writes.create(path, data, Mode.EPHEMERAL, claim, loop))
                         .thenCompose(outcome -> {
                             if (!(outcome instanceof WriteOutcome.Conflict other)) {
-                                return Steps.done(loop, true);
+                                return loop.completed(true);
                             }
                             return own(other.current())
                                     ? writes.cas(path, data, other.current().version(), loop)
                                             .thenApply(updated -> updated instanceof WriteOutcome.Applied)
-                                    : Steps.done(loop, false);
+                                    : loop.completed(false);
                         }));
     }
 
@@ -144,7 +144,7 @@ public final class BookieRegistry implements AutoCloseable {
      */
     public Promise<Boolean> move(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         return register(bookie, info, readOnly, loop)
-                .thenCompose(entered -> entered ? remove(bookie, !readOnly, loop) : Steps.done(loop, false));
+                .thenCompose(entered -> entered ? remove(bookie, !readOnly, loop) : loop.completed(false));
     }
 
     /** Takes a bookie of the present session off both lists. */
@@ -175,7 +175,7 @@ public final class BookieRegistry implements AutoCloseable {
                 loop,
                 () -> store.getLinearizable(path, loop)
                         .thenCompose(node -> node == null || !own(node)
-                                ? Steps.done(loop, node == null)
+                                ? loop.completed(node == null)
                                 : writes.delete(path, node.version(), loop).thenApply(removed -> true)));
     }
 

@@ -188,7 +188,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     /** Completes with the creation time of a ledger by the store's clock, or with null if that is unknown. */
     public Promise<@Nullable Long> ledgerCreatedMillis(LedgerId ledger, Loop caller) {
         if (!(store instanceof SameClusterStore same)) {
-            return Steps.absent(caller);
+            return caller.completed(null);
         }
         return store.getLinearizable(
                         same.cluster().root() + same.cluster().tree().path(ledger), caller)
@@ -262,12 +262,10 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
 
     private Promise<Sample> sampleOnce() {
         long sentNanos = local.nanos();
-        return createNode()
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NO_NODE
-                                ? store.ensure(directory, loop).thenCompose(done -> createNode())
-                                : loop.failed(failure))
+        return MetaFailures.recover(
+                        createNode(),
+                        Kind.NO_NODE,
+                        () -> store.ensure(directory, loop).thenCompose(done -> createNode()))
                 .thenCompose(path -> {
                     long nanos = local.nanos();
                     long millis = local.millis();
@@ -283,10 +281,8 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
             return store.create(directory + "/probe-", new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop);
         }
         String path = directory + "/" + VOTER_PREFIX + voter.value();
-        return store.delete(path, MetaStore.ANY_VERSION, loop)
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NO_NODE ? loop.completed(null) : loop.failed(failure))
+        return MetaFailures.recover(
+                        store.delete(path, MetaStore.ANY_VERSION, loop), Kind.NO_NODE, () -> loop.completed(null))
                 .thenCompose(done -> store.create(
                         path,
                         ByteBuffer.allocate(Long.BYTES).putLong(local.millis()).array(),
@@ -296,7 +292,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
 
     /** A stale read could return a voter's previous node, or no node at all. */
     private Promise<Long> creationTime(String path) {
-        Promise<@Nullable Node> read = voter == null ? store.get(path, loop) : Steps.absent(loop);
+        Promise<@Nullable Node> read = voter == null ? store.get(path, loop) : loop.completed(null);
         return read.thenCompose(node -> node == null ? store.getLinearizable(path, loop) : read)
                 .thenApply(node -> {
                     if (node == null) {

@@ -62,54 +62,48 @@ public record ClusterLayout(
      */
     public static Promise<ClusterLayout> open(MetaStore store, MetadataUri uri, Loop loop) {
         String root = uri.root();
-        return Async.on(
-                loop,
-                () -> store.getLinearizable(root, loop)
-                        .thenCompose(node -> {
-                            if (node == null) {
-                                throw new MetaException(
-                                        Kind.NO_NODE,
-                                        "there is no cluster at %s; create one with 'daybook cluster init --metadata %s'"
-                                                .formatted(uri, uri));
-                            }
-                            return store.get(root + "/LAYOUT", loop);
-                        })
-                        .thenCompose(layout -> layout != null
-                                ? Steps.done(loop, LayoutFormat.decode(layout.data()))
-                                : recordTree(
-                                        store, root, uri.tree() == null ? LedgerTree.HIERARCHICAL : uri.tree(), loop))
-                        .thenCompose(tree -> {
-                            if (uri.tree() != null && uri.tree() != tree) {
-                                throw new MetaException(
-                                        Kind.REFUSED,
-                                        "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
-                                                .formatted(uri, tree.uriName(), tree.uriName()));
-                            }
-                            return new ConditionalWrites(store)
-                                    .ensure(root + "/available/readonly", loop)
-                                    .thenCompose(made -> store.get(root + "/INSTANCEID", loop))
-                                    .thenCompose(node -> {
-                                        String instance = node == null ? null : instanceId(root, node.data());
-                                        return new ExtensionRoot(store, root, loop)
-                                                .find(instance)
-                                                .thenApply(own -> new ClusterLayout(root, tree, instance, own));
-                                    });
-                        }));
+        return Async.on(loop, () -> readTree(store, uri, loop)).thenCompose(tree -> {
+            if (uri.tree() != null && uri.tree() != tree) {
+                throw new MetaException(
+                        Kind.REFUSED,
+                        "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
+                                .formatted(uri, tree.uriName(), tree.uriName()));
+            }
+            return new ConditionalWrites(store)
+                    .ensure(root + "/available/readonly", loop)
+                    .thenCompose(done -> store.get(root + "/INSTANCEID", loop))
+                    .thenCompose(node -> {
+                        String instance = node == null ? null : instanceId(root, node.data());
+                        return new ExtensionRoot(store, root, loop)
+                                .find(instance)
+                                .thenApply(own -> new ClusterLayout(root, tree, instance, own));
+                    });
+        });
+    }
+
+    private static Promise<LedgerTree> readTree(MetaStore store, MetadataUri uri, Loop loop) {
+        return store.getLinearizable(uri.root(), loop)
+                .thenCompose(node -> {
+                    if (node == null) {
+                        throw new MetaException(
+                                Kind.NO_NODE,
+                                "there is no cluster at %s; create one with 'daybook cluster init --metadata %s'"
+                                        .formatted(uri, uri));
+                    }
+                    return store.get(uri.root() + "/LAYOUT", loop);
+                })
+                .thenCompose(layout -> layout != null
+                        ? loop.completed(LayoutFormat.decode(layout.data()))
+                        : recordTree(
+                                store, uri.root(), uri.tree() == null ? LedgerTree.HIERARCHICAL : uri.tree(), loop));
     }
 
     /** Opens the cluster, or makes one if there is none. */
     public static Promise<ClusterLayout> openOrInit(MetaStore store, MetadataUri uri, Entropy entropy, Loop loop) {
-        Promise<ClusterLayout> opened = open(store, uri, loop);
-        return Steps.after(opened, (layout, failure) -> {
-            if (Steps.kind(failure) != Kind.NO_NODE) {
-                return opened;
-            }
-            Promise<ClusterLayout> made = init(store, uri, entropy, loop);
-            return Steps.after(
-                    made,
-                    (fresh, refused) -> Steps.kind(refused) == Kind.NODE_EXISTS
-                            ? open(store, uri, loop) // somebody else was first
-                            : made);
+        return MetaFailures.recover(open(store, uri, loop), Kind.NO_NODE, () -> {
+            // Another process may initialize the cluster first.
+            return MetaFailures.recover(
+                    init(store, uri, entropy, loop), Kind.NODE_EXISTS, () -> open(store, uri, loop));
         });
     }
 
@@ -122,7 +116,9 @@ public record ClusterLayout(
 
     private static Promise<Void> ensureParent(MetaStore store, String root, Loop loop) {
         int end = root.lastIndexOf('/');
-        return end == 0 ? Steps.nothing(loop) : new ConditionalWrites(store).ensure(root.substring(0, end), loop);
+        return end == 0
+                ? loop.<Void>completed(null)
+                : new ConditionalWrites(store).ensure(root.substring(0, end), loop);
     }
 
     private static Promise<Void> skeleton(MetaStore store, String root, byte[] instance, Loop loop) {
@@ -138,7 +134,7 @@ public record ClusterLayout(
     private static Promise<LedgerTree> recordTree(MetaStore store, String root, LedgerTree tree, Loop loop) {
         byte[] data = LayoutFormat.encode(tree);
         return new ConditionalWrites(store)
-                .create(root + "/LAYOUT", data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop)
+                .create(root + "/LAYOUT", data, loop)
                 .thenApply(outcome -> outcome instanceof WriteOutcome.Conflict first
                         ? LayoutFormat.decode(first.current().data()) // the caller compares
                         : tree);

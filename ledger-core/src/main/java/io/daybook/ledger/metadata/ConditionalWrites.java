@@ -1,7 +1,7 @@
 package io.daybook.ledger.metadata;
 
 import io.daybook.base.error.Check;
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -12,8 +12,9 @@ import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  * nothing was written, AMBIGUOUS only when the store was closed before the outcome was known.
  */
 public final class ConditionalWrites {
-    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final int UPDATE_ATTEMPTS_MAX = 16;
 
     private final MetaStore store;
 
@@ -47,11 +47,11 @@ public final class ConditionalWrites {
                 () -> store.create(path, data, mode, loop)
                         .thenApply(made -> (WriteOutcome) new WriteOutcome.Applied(0)),
                 Kind.NODE_EXISTS,
-                (node, doubtful) -> {
+                (node, responseLost) -> {
                     if (node == null) {
                         return null;
                     }
-                    return claim.ours(node, doubtful)
+                    return claim.ours(node, responseLost)
                             ? new WriteOutcome.Applied(node.version())
                             : new WriteOutcome.Conflict(node);
                 });
@@ -66,14 +66,14 @@ public final class ConditionalWrites {
                 () -> store.cas(path, data, expectedVersion, loop)
                         .thenApply(version -> (WriteOutcome) new WriteOutcome.Applied(version)),
                 Kind.BAD_VERSION,
-                (node, doubtful) -> {
+                (node, responseLost) -> {
                     if (node == null) {
                         return WriteOutcome.GONE;
                     }
                     if (node.version() == expectedVersion) {
                         return null;
                     }
-                    return doubtful && node.version() == expectedVersion + 1 && Arrays.equals(node.data(), data)
+                    return responseLost && node.version() == expectedVersion + 1 && Arrays.equals(node.data(), data)
                             ? new WriteOutcome.Applied(node.version())
                             : new WriteOutcome.Conflict(node);
                 });
@@ -88,7 +88,7 @@ public final class ConditionalWrites {
                 () -> store.delete(path, expectedVersion, loop)
                         .thenApply(deleted -> (WriteOutcome) new WriteOutcome.Applied(expectedVersion)),
                 Kind.BAD_VERSION,
-                (node, doubtful) -> {
+                (node, responseLost) -> {
                     if (node == null) {
                         return WriteOutcome.GONE;
                     }
@@ -98,22 +98,66 @@ public final class ConditionalWrites {
 
     /** Makes {@code path} and its missing parents as empty nodes; asked again after a lost reply, since it may be done twice. */
     public Promise<Void> ensure(String path, Loop loop) {
-        Promise<Boolean> made = loop.promise();
-        loop.run(() -> ensure(path, PAUSE_NANOS_MIN, made));
-        return made.thenAccept(yes -> {});
+        return MetaFailures.retry(
+                loop, failure -> MetaFailures.kind(failure) == Kind.AMBIGUOUS, () -> store.ensure(path, loop));
     }
 
-    private void ensure(String path, long pauseNanos, Promise<Boolean> made) {
-        Loop loop = made.loop();
-        Futures.whenDone(store.ensure(path, loop), loop, (done, failure) -> {
-            if (failure == null) {
-                made.complete(true);
-            } else if (Steps.kind(failure) == Kind.AMBIGUOUS) {
-                loop.schedule(pauseNanos, () -> ensure(path, Math.min(pauseNanos * 2, PAUSE_NANOS_MAX), made));
-            } else {
-                made.completeExceptionally(failure);
+    /** Creates a persistent node. After a lost response, a node with the same bytes counts as created by this call. */
+    public Promise<WriteOutcome> create(String path, byte[] data, Loop loop) {
+        return create(path, data, Mode.PERSISTENT, OwnWriteCheck.sameBytes(data), loop);
+    }
+
+    /** Creates a persistent node as {@link #create(String, byte[], Loop)} does, after creating its missing parents. */
+    public Promise<WriteOutcome> createWithParents(String path, byte[] data, Loop loop) {
+        return ensure(parent(path), loop).thenCompose(done -> create(path, data, loop));
+    }
+
+    /**
+     * Reads a persistent node linearizably and replaces its data by compare-and-set, or creates it with its parents.
+     * Starts again after a conflict, and fails with BAD_VERSION after 16 conflicts.
+     *
+     * @param change maps the current node, or null if there is none, to the new data, or to null to write nothing
+     */
+    public Promise<Void> update(String path, Function<@Nullable Node, byte @Nullable []> change, Loop loop) {
+        return Async.on(loop, () -> update(path, change, UPDATE_ATTEMPTS_MAX, loop));
+    }
+
+    private Promise<Void> update(
+            String path, Function<@Nullable Node, byte @Nullable []> change, int attemptsLeft, Loop loop) {
+        if (attemptsLeft == 0) {
+            String message = "cannot update %s: it was changed concurrently %d times; try again";
+            return loop.failed(new MetaException(Kind.BAD_VERSION, message.formatted(path, UPDATE_ATTEMPTS_MAX)));
+        }
+        return store.getLinearizable(path, loop).thenCompose(node -> {
+            byte[] data = change.apply(node);
+            if (data == null) {
+                return loop.completed(null);
             }
+            Promise<WriteOutcome> write =
+                    node == null ? createWithParents(path, data, loop) : cas(path, data, node.version(), loop);
+            // Another process may have removed the new, still empty parent.
+            return MetaFailures.recover(write, Kind.NO_NODE, () -> loop.completed(WriteOutcome.GONE))
+                    .thenCompose(outcome -> outcome instanceof WriteOutcome.Applied
+                            ? loop.completed(null)
+                            : update(path, change, attemptsLeft - 1, loop));
         });
+    }
+
+    /**
+     * Deletes the ancestors of {@code path} that lie below {@code root}, as long as they are empty. Never fails: an empty
+     * node that is left behind is harmless, and the next deletion below it tries again.
+     */
+    public Promise<Void> deleteEmptyParents(String path, String root, Loop loop) {
+        String parent = parent(path);
+        return parent.equals(root)
+                ? loop.completed(null)
+                : store.delete(parent, MetaStore.ANY_VERSION, loop)
+                        .thenCompose(deleted -> deleteEmptyParents(parent, root, loop))
+                        .recoverWith(MetaException.class, notEmpty -> loop.completed(null));
+    }
+
+    static String parent(String path) {
+        return path.substring(0, path.lastIndexOf('/'));
     }
 
     /**
@@ -126,7 +170,7 @@ public final class ConditionalWrites {
                 loop,
                 () -> store.multi(operations, loop).thenApply(done -> (WriteOutcome) new WriteOutcome.Applied(0)),
                 null,
-                (node, doubtful) -> happened.test(node) ? new WriteOutcome.Applied(0) : null);
+                (node, responseLost) -> happened.test(node) ? new WriteOutcome.Applied(0) : null);
         return write.thenAccept(done -> {});
     }
 
@@ -135,124 +179,93 @@ public final class ConditionalWrites {
     public interface OwnWriteCheck {
 
         /** Never ours: only for creations that a second one does no harm to. */
-        OwnWriteCheck NEVER = (node, replyLost) -> false;
+        OwnWriteCheck NEVER = (node, responseLost) -> false;
 
         /**
          * Whether {@code node}, found where one was to be made, was made by this call.
          *
-         * @param replyLost whether an attempt of this call may have made it; without that only a mark that nobody else can have is proof
+         * @param responseLost whether an attempt of this call may have made it; without that only a mark that nobody else can have is proof
          */
-        boolean ours(Node node, boolean replyLost);
+        boolean ours(Node node, boolean responseLost);
 
         /** Takes equal bytes for ours, but only after a lost reply. */
         static OwnWriteCheck sameBytes(byte[] data) {
-            return (node, replyLost) -> replyLost && Arrays.equals(node.data(), data);
+            return (node, responseLost) -> responseLost && Arrays.equals(node.data(), data);
         }
     }
 
-    private Promise<WriteOutcome> start(String path, Loop loop, Attempt attempt, @Nullable Kind lost, Verdict verdict) {
-        Write write = new Write(path, loop, attempt, lost, verdict);
-        loop.run(write::attempt);
-        return write.outcome;
+    private Promise<WriteOutcome> start(
+            String path,
+            Loop loop,
+            Supplier<Promise<WriteOutcome>> request,
+            @Nullable Kind conflict,
+            Resolver resolver) {
+        return Async.on(loop, new Write(path, loop, request, conflict, resolver)::attempt);
     }
 
-    /** Asks for the write once. */
-    private interface Attempt {
-        Promise<WriteOutcome> write();
-    }
-
-    /** Tells the outcome from the node as it is now, or null if the write certainly has not happened yet and may be tried. */
-    private interface Verdict {
+    /** Derives the outcome of a write from the current node. */
+    private interface Resolver {
+        /** Returns null if the write has certainly not been applied, so that it may be attempted again. */
         @Nullable
-        WriteOutcome of(@Nullable Node node, boolean doubtful);
+        WriteOutcome resolve(@Nullable Node node, boolean responseLost);
     }
 
-    /** One write until its outcome is known. Belongs to its loop. */
+    /** The attempts of one write. All state belongs to the loop. */
     private final class Write {
         private final String path;
         private final Loop loop;
-        private final Attempt attempt;
-        private final @Nullable Kind lost; // the refusal that says somebody else was first; null if all are final
-        private final Verdict verdict;
-        private final Promise<WriteOutcome> outcome;
+        private final Supplier<Promise<WriteOutcome>> request;
+        /** The failure that indicates a competing write. Null for a transaction, whose failures are all final. */
+        private final @Nullable Kind conflict;
 
-        private boolean doubtful; // a reply was lost: some attempt may have happened
-        private @Nullable Throwable refusal; // final unless reading back shows that the write happened
-        private long pauseNanos = PAUSE_NANOS_MIN;
+        private final Resolver resolver;
+        /** Whether the response to any attempt was lost, so that the write may have been applied. */
+        private boolean responseLost;
 
-        Write(String path, Loop loop, Attempt attempt, @Nullable Kind lost, Verdict verdict) {
+        private int failures;
+
+        Write(
+                String path,
+                Loop loop,
+                Supplier<Promise<WriteOutcome>> request,
+                @Nullable Kind conflict,
+                Resolver resolver) {
             this.path = path;
             this.loop = loop;
-            this.attempt = attempt;
-            this.lost = lost;
-            this.verdict = verdict;
-            this.outcome = loop.promise();
+            this.request = request;
+            this.conflict = conflict;
+            this.resolver = resolver;
         }
 
-        void attempt() {
-            Futures.whenDone(attempt.write(), loop, (result, failure) -> {
-                Kind kind = Steps.kind(failure);
-                if (result != null) {
-                    outcome.complete(result);
-                } else if (lost != null && kind == lost) {
-                    readBack();
-                } else if (kind == Kind.NO_NODE && lost != null) {
-                    if (lost == Kind.NODE_EXISTS) { // the parent is missing
-                        outcome.completeExceptionally(failure);
-                    } else {
-                        outcome.complete(WriteOutcome.GONE);
-                    }
-                } else if (kind == Kind.AMBIGUOUS) {
-                    doubtful = true;
-                    readBack();
-                } else if (doubtful && kind == Kind.UNAVAILABLE) {
-                    later(this::readBack);
-                } else if (doubtful && lost == null) {
-                    refusal = failure; // of this attempt; an earlier one may have arrived meanwhile
-                    readBack();
-                } else {
-                    fail(failure);
+        Promise<WriteOutcome> attempt() {
+            return request.get().recoverWith(Exception.class, failure -> {
+                Kind kind = MetaFailures.kind(failure);
+                responseLost |= kind == Kind.AMBIGUOUS;
+                if (kind == Kind.NO_NODE && conflict != null) {
+                    // For a creation, the missing node is the parent.
+                    return conflict == Kind.NODE_EXISTS ? loop.failed(failure) : loop.completed(WriteOutcome.GONE);
                 }
+                if (conflict != null && kind == conflict || responseLost && MetaFailures.isUnanswered(failure)) {
+                    return readBack(() -> Async.delay(loop, MetaFailures.BACKOFF.delay(++failures, failure))
+                            .thenCompose(elapsed -> attempt()));
+                }
+                // A transaction may have been rejected because an earlier attempt has arrived late.
+                return responseLost && conflict == null ? readBack(() -> loop.failed(failure)) : fail(failure);
             });
         }
 
-        private void readBack() {
-            Futures.whenDone(store.getLinearizable(path, loop), loop, (node, failure) -> {
-                Kind kind = Steps.kind(failure);
-                if (failure == null) {
-                    judge(node);
-                } else if (kind == Kind.UNAVAILABLE || kind == Kind.AMBIGUOUS) {
-                    later(this::readBack);
-                } else {
-                    fail(failure);
-                }
-            });
+        private Promise<WriteOutcome> readBack(Supplier<Promise<WriteOutcome>> ifNotApplied) {
+            return MetaFailures.untilAnswered(loop, () -> store.getLinearizable(path, loop))
+                    .recoverWith(Exception.class, this::fail)
+                    .thenCompose(node -> {
+                        WriteOutcome outcome = resolver.resolve(node, responseLost);
+                        return outcome == null ? ifNotApplied.get() : loop.completed(outcome);
+                    });
         }
 
-        private void judge(@Nullable Node node) {
-            WriteOutcome known = verdict.of(node, doubtful);
-            if (known != null) {
-                outcome.complete(known);
-            } else if (refusal != null) {
-                outcome.completeExceptionally(refusal);
-            } else {
-                later(this::attempt);
-            }
-        }
-
-        private void later(Runnable step) {
-            loop.schedule(pauseNanos, step);
-            pauseNanos = Math.min(pauseNanos * 2, PAUSE_NANOS_MAX);
-        }
-
-        private void fail(Throwable failure) {
-            outcome.completeExceptionally(
-                    doubtful
-                            ? new MetaException(
-                                    Kind.AMBIGUOUS,
-                                    "nobody knows whether %s was written: %s".formatted(path, failure.getMessage()),
-                                    failure)
-                            : failure);
+        private <T extends @Nullable Object> Promise<T> fail(Exception failure) {
+            String message = "cannot determine whether %s was written: %s".formatted(path, failure.getMessage());
+            return loop.failed(responseLost ? new MetaException(Kind.AMBIGUOUS, message, failure) : failure);
         }
     }
 }

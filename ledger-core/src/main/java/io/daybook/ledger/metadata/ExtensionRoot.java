@@ -2,12 +2,14 @@ package io.daybook.ledger.metadata;
 
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.UninitializedMessageException;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.proto.IdentityRecord;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,16 +44,16 @@ final class ExtensionRoot {
      */
     Promise<String> find(@Nullable String instance) {
         if (instance == null) {
-            return Steps.done(loop, below(root));
+            return loop.completed(below(root));
         }
         String beside = root + "-daybook/" + instance;
         return store.get(beside, loop).thenCompose(node -> {
             if (node != null) {
-                return Steps.done(loop, beside);
+                return loop.completed(beside);
             }
             return isInUseBelow(instance)
                     .thenCompose(used -> used
-                            ? Steps.done(loop, below(root))
+                            ? loop.completed(below(root))
                             : writes.ensure(beside, loop).thenApply(made -> beside));
         });
     }
@@ -59,21 +61,18 @@ final class ExtensionRoot {
     private Promise<Boolean> isInUseBelow(String instance) {
         return store.get(below(root), loop)
                 .thenCompose(node -> node == null
-                        ? Steps.done(loop, false)
+                        ? loop.completed(false)
                         : store.children(below(root) + "/bookies", loop)
                                 .thenCompose(bookies -> bookies == null || bookies.isEmpty()
-                                        ? Steps.done(loop, true)
-                                        : namesOneOf(instance, bookies, 0)));
+                                        ? loop.completed(true)
+                                        : hasBookieOf(instance, bookies)));
     }
 
-    private Promise<Boolean> namesOneOf(String instance, List<String> bookies, int index) {
-        if (index == bookies.size()) {
-            return Steps.done(loop, false);
-        }
-        return store.get(below(root) + "/bookies/" + bookies.get(index), loop)
-                .thenCompose(node -> node != null && isOf(instance, node.data())
-                        ? Steps.done(loop, true)
-                        : namesOneOf(instance, bookies, index + 1));
+    private Promise<Boolean> hasBookieOf(String instance, List<String> bookies) {
+        boolean[] found = {false};
+        Function<String, Promise<Void>> check = bookie -> store.get(below(root) + "/bookies/" + bookie, loop)
+                .thenAccept(node -> found[0] = node != null && isOf(instance, node.data()));
+        return Async.forEachWhile(loop, bookies, 1, () -> !found[0], check).thenApply(done -> found[0]);
     }
 
     /** An unreadable identity counts as a match: it may belong to this cluster, and identities must not be lost. */

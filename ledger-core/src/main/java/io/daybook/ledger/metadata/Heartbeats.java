@@ -5,14 +5,11 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,20 +70,11 @@ public final class Heartbeats {
     /** Replaces {@code last}, or creates the node if that is null. Completes with null if the node is not as expected. */
     public Promise<@Nullable Versioned<Heartbeat>> write(
             BookieId bookie, Heartbeat next, @Nullable Versioned<Heartbeat> last, Loop loop) {
-        SortedMap<String, String> fields = new TreeMap<>();
-        fields.put(LINEAGE, Long.toString(next.lineage()));
-        fields.put(SEQUENCE, Long.toString(next.sequence()));
-        fields.put(HIGHEST_LEDGER, Long.toString(next.highestLedger()));
-        byte[] data = NodeFields.encode(fields);
+        byte[] data = NodeFields.encode(
+                Map.of(LINEAGE, next.lineage(), SEQUENCE, next.sequence(), HIGHEST_LEDGER, next.highestLedger()));
         Promise<WriteOutcome> write = last != null
                 ? writes.cas(path(bookie), data, last.version(), loop)
-                : writes.ensure(parent, loop)
-                        .thenCompose(created -> writes.create(
-                                path(bookie),
-                                data,
-                                Mode.PERSISTENT,
-                                ConditionalWrites.OwnWriteCheck.sameBytes(data),
-                                loop));
+                : writes.createWithParents(path(bookie), data, loop);
         return write.thenApply(outcome ->
                 outcome instanceof WriteOutcome.Applied applied ? new Versioned<>(next, applied.version()) : null);
     }

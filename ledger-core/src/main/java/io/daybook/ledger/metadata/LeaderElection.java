@@ -224,24 +224,20 @@ public final class LeaderElection {
     }
 
     private Promise<Void> createOwnNode(long session) {
-        return store.inSession(session)
+        Promise<Void> created = store.inSession(session)
                 .create(directory + "/" + name, data, mode, loop)
-                .thenAccept(path -> ownNode = path.substring(directory.length() + 1))
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NODE_EXISTS ? loop.completed(null) : loop.failed(failure));
+                .thenAccept(path -> ownNode = path.substring(directory.length() + 1));
+        return MetaFailures.recover(created, Kind.NODE_EXISTS, () -> loop.completed(null));
     }
 
     /** Deletes within {@code session} only, because afterwards the same path may belong to another candidate. */
     private Promise<Void> resign(long session) {
-        return listCandidates()
+        Promise<Void> deleted = listCandidates()
                 .thenCompose(candidates -> findOwnNode(candidates == null ? List.of() : candidates, session))
                 .thenCompose(own -> own == null
                         ? loop.<Void>completed(null)
-                        : store.inSession(session).delete(directory + "/" + own, MetaStore.ANY_VERSION, loop))
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NO_NODE ? loop.completed(null) : loop.failed(failure));
+                        : store.inSession(session).delete(directory + "/" + own, MetaStore.ANY_VERSION, loop));
+        return MetaFailures.recover(deleted, Kind.NO_NODE, () -> loop.completed(null));
     }
 
     private void watch(String path) {

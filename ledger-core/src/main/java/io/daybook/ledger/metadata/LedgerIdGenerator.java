@@ -1,7 +1,6 @@
 package io.daybook.ledger.metadata;
 
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -166,7 +165,7 @@ public final class LedgerIdGenerator {
     private Promise<LedgerId> nextShort(Loop loop) {
         return sequence(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(number -> {
             if (number >= 0 && number < Integer.MAX_VALUE) {
-                return Steps.done(loop, new LedgerId(number));
+                return loop.completed(new LedgerId(number));
             }
             if (!canBeLong()) {
                 throw new MetaException(
@@ -196,7 +195,7 @@ public final class LedgerIdGenerator {
     private Promise<LedgerId> nextIn(long high, Loop loop) {
         return sequence(highPath(high), ATTEMPTS_MAX, loop).thenCompose(low -> {
             if (low >= 0 && low <= Integer.MAX_VALUE) {
-                return Steps.done(loop, new LedgerId(high << 32 | low));
+                return loop.completed(new LedgerId(high << 32 | low));
             }
             if (high + 1 > Integer.MAX_VALUE) {
                 throw new MetaException(Kind.REFUSED, "all ledger ids below %s are used up".formatted(layout.root()));
@@ -211,28 +210,28 @@ public final class LedgerIdGenerator {
                 .thenAccept(names -> {
                     List<String> highs = names == null ? List.of() : highNodes(names);
                     for (String old : highs.subList(0, Math.max(0, highs.size() - HIGH_NODES_KEPT))) {
-                        drop(longRoot() + "/" + old, 0, loop);
+                        drop(longRoot() + "/" + old, loop);
                     }
                 });
     }
 
     /** Makes a sequential node below {@code parent}, forgets it again, and completes with its number. */
     private Promise<Long> sequence(String parent, int attemptsLeft, Loop loop) {
-        Promise<String> made = store.create(parent + "/ID-", EMPTY, Mode.EPHEMERAL_SEQUENTIAL, loop);
-        return Steps.after(made, (path, failure) -> {
-            Kind kind = Steps.kind(failure);
-            if (path != null) {
-                drop(path, 0, loop); // not waited for: it goes with the session at the latest
-                return Steps.done(loop, number(path));
-            }
-            if (kind == Kind.AMBIGUOUS && attemptsLeft > 1) {
-                return sequence(parent, attemptsLeft - 1, loop); // that number, if any, is lost for good
-            }
-            if (kind == Kind.NO_NODE && attemptsLeft > 1) {
-                return writes.ensure(parent, loop).thenCompose(parentMade -> sequence(parent, attemptsLeft - 1, loop));
-            }
-            return made.thenApply(this::number);
-        });
+        return store.create(parent + "/ID-", EMPTY, Mode.EPHEMERAL_SEQUENTIAL, loop)
+                .thenApply(path -> {
+                    drop(path, loop);
+                    return number(path);
+                })
+                .recoverWith(MetaException.class, failure -> {
+                    if (attemptsLeft > 1 && failure.kind() == Kind.NO_NODE) {
+                        return writes.ensure(parent, loop)
+                                .thenCompose(done -> sequence(parent, attemptsLeft - 1, loop));
+                    }
+                    // After a lost response, the number of that attempt is never used.
+                    return attemptsLeft > 1 && failure.kind() == Kind.AMBIGUOUS
+                            ? sequence(parent, attemptsLeft - 1, loop)
+                            : loop.failed(failure);
+                });
     }
 
     private long number(String path) {
@@ -246,12 +245,11 @@ public final class LedgerIdGenerator {
         }
     }
 
-    private void drop(String path, int version, Loop loop) {
-        Futures.whenDone(store.delete(path, version, loop), loop, (deleted, failure) -> {
-            if (failure != null) {
-                LOG.debug("node {} stays for now: {}", path, failure.getMessage());
-            }
-        });
+    /** Deletes a node in the background. A node that remains does no harm. */
+    private void drop(String path, Loop loop) {
+        store.delete(path, 0, loop)
+                .onComplete(
+                        deleted -> {}, failure -> LOG.debug("cannot delete node {}: {}", path, failure.getMessage()));
     }
 
     private static List<String> highNodes(List<String> names) {

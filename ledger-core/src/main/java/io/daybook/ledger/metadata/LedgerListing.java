@@ -1,109 +1,90 @@
 package io.daybook.ledger.metadata;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import java.util.ArrayDeque;
-import java.util.Arrays;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
- * One walk over the ledger nodes of a cluster, a bounded number of nodes at a time. Belongs to its loop.
+ * Lists the ids of all ledgers by reading the tree of ledger nodes level by level. An instance is used once, on its
+ * loop.
  *
- * <p>A parent that vanishes during the walk held no ledger when it did; any other failure fails the walk, which never comes out short (R66).
+ * <p>The result is never incomplete (R66). A directory that is deleted during the listing was empty at that moment, and
+ * any other failure fails the whole listing.
  */
 final class LedgerListing {
-    private static final int READS_MAX = 64;
+    private static final int READ_PARALLELISM = 64;
 
     private final MetaStore store;
     private final ClusterLayout layout;
     private final Loop loop;
-    private final Promise<long[]> ids;
-    private final Deque<Visit> waiting = new ArrayDeque<>();
+    private final LongStream.Builder ids = LongStream.builder();
+    private final List<Directory> nextLevel = new ArrayList<>();
 
-    private long[] found = new long[1024];
-    private int count;
-    private int reading;
-
-    /** A parent of ledger nodes, or of such parents: {@code levels} are the digits of the names below it, level by level. */
-    private record Visit(String path, List<Integer> levels) {}
+    /** @param levels the number of digits in the node names of each level below this directory */
+    private record Directory(String path, List<Integer> levels) {}
 
     LedgerListing(MetaStore store, ClusterLayout layout, Loop loop) {
         this.store = store;
         this.layout = layout;
         this.loop = loop;
-        this.ids = loop.promise();
     }
 
-    /** Walks, and completes with all ids in ascending order. */
+    /** Completes with all ids in ascending order. */
     Promise<long[]> ids() {
-        var names = store.getLinearizable(layout.root(), loop) // later reads of this session see nothing older
-                .thenCompose(root -> store.children(layout.root(), loop));
-        Futures.whenDone(names, loop, (children, failure) -> {
-            if (failure != null) {
-                ids.completeExceptionally(failure);
-            } else if (children == null) {
-                ids.completeExceptionally(new MetaException(Kind.NO_NODE, "there is no cluster at " + layout.root()));
-            } else {
-                children.forEach(this::top);
-                go();
+        // After a linearizable read, the other reads of this session see nothing older.
+        return store.getLinearizable(layout.root(), loop)
+                .thenCompose(root -> store.children(layout.root(), loop))
+                .thenCompose(names -> {
+                    if (names == null) {
+                        throw new MetaException(Kind.NO_NODE, "there is no cluster at " + layout.root());
+                    }
+                    names.forEach(this::addChildOfRoot);
+                    return listNextLevel();
+                });
+    }
+
+    private Promise<long[]> listNextLevel() {
+        if (nextLevel.isEmpty()) {
+            return loop.completed(ids.build().sorted().toArray());
+        }
+        List<Directory> level = List.copyOf(nextLevel);
+        nextLevel.clear();
+        return Async.forEach(loop, level, READ_PARALLELISM, this::list).thenCompose(done -> listNextLevel());
+    }
+
+    private Promise<Void> list(Directory directory) {
+        List<Integer> levels = directory.levels();
+        return store.children(directory.path(), loop).thenAccept(names -> {
+            for (String name : names == null ? List.<String>of() : names) {
+                String path = directory.path() + "/" + name;
+                if (levels.size() == 1) {
+                    addIfLedger(path);
+                } else if (LedgerTree.digits(name, levels.get(0))) {
+                    nextLevel.add(new Directory(path, levels.subList(1, levels.size())));
+                }
             }
         });
-        return ids;
     }
 
-    private void top(String name) {
+    private void addChildOfRoot(String name) {
         if (layout.tree().top(name)) {
-            waiting.add(new Visit(layout.root() + "/" + name, layout.tree().shape(name)));
+            nextLevel.add(
+                    new Directory(layout.root() + "/" + name, layout.tree().shape(name)));
         } else {
-            ledger(layout.root() + "/" + name);
+            addIfLedger(layout.root() + "/" + name);
         }
     }
 
-    private void go() {
-        while (reading < READS_MAX && !waiting.isEmpty() && !ids.isDone()) {
-            Visit visit = waiting.removeLast(); // depth first keeps the queue short
-            reading++;
-            Futures.whenDone(store.children(visit.path(), loop), loop, (names, failure) -> {
-                reading--;
-                if (failure != null) {
-                    ids.completeExceptionally(failure);
-                } else {
-                    if (names != null) {
-                        names.forEach(name -> below(visit, name));
-                    }
-                    go();
-                }
-            });
-        }
-        if (reading == 0 && waiting.isEmpty() && !ids.isDone()) {
-            long[] all = Arrays.copyOf(found, count);
-            Arrays.sort(all);
-            ids.complete(all);
-        }
-    }
-
-    private void below(Visit visit, String name) {
-        String path = visit.path() + "/" + name;
-        int digits = visit.levels().get(0);
-        if (visit.levels().size() == 1) {
-            ledger(path);
-        } else if (LedgerTree.digits(name, digits)) {
-            waiting.add(new Visit(path, visit.levels().subList(1, visit.levels().size())));
-        }
-    }
-
-    private void ledger(String path) {
+    private void addIfLedger(String path) {
         long id = layout.tree().ledgerAt(path.substring(layout.root().length()));
         if (id >= 0) {
-            if (count == found.length) {
-                found = Arrays.copyOf(found, count * 2);
-            }
-            found[count++] = id;
+            ids.add(id);
         }
     }
 }

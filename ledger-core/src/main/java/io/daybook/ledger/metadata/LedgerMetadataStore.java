@@ -72,13 +72,8 @@ public final class LedgerMetadataStore {
     /** Makes the record of a new ledger under an id of the caller's choice; null if the id is taken, or was before (R3, R65). */
     public Promise<@Nullable NewLedger> create(LedgerId id, LedgerMetadata metadata, Loop loop) {
         Promise<Boolean> deleted = Async.on(loop, () -> translated(id, loop, "create", tombstones.stands(id, loop)));
-        return deleted.thenCompose(before -> before ? taken(loop) : createUnder(id, metadata, loop));
-    }
-
-    private static Promise<@Nullable NewLedger> taken(Loop loop) {
-        Promise<@Nullable NewLedger> taken = loop.promise();
-        taken.complete(null);
-        return taken;
+        return deleted.thenCompose(
+                before -> before ? loop.<@Nullable NewLedger>completed(null) : createUnder(id, metadata, loop));
     }
 
     private Promise<@Nullable NewLedger> createUnder(LedgerId id, LedgerMetadata metadata, Loop loop) {
@@ -165,28 +160,29 @@ public final class LedgerMetadataStore {
     }
 
     private Promise<CasOutcome> bury(LedgerId id, int expectedVersion, boolean again, Loop loop) {
-        Promise<Void> buried = tombstones.replace(path(id), expectedVersion, id, again, loop);
-        return Steps.after(buried, (done, failure) -> {
-            Kind kind = Steps.kind(failure);
-            if (failure == null) {
-                return gone(id, loop);
-            }
-            if (kind == Kind.NODE_EXISTS) { // an earlier ledger had this id
-                return bury(id, expectedVersion, true, loop);
-            }
-            return kind == Kind.BAD_VERSION || kind == Kind.NO_NODE ? changed(id, loop) : loop.failed(failure);
-        });
+        return tombstones
+                .replace(path(id), expectedVersion, id, again, loop)
+                .thenCompose(done -> gone(id, loop))
+                .recoverWith(MetaException.class, failure -> switch (failure.kind()) {
+                    // An earlier ledger with this id has left a tombstone.
+                    case NODE_EXISTS -> bury(id, expectedVersion, true, loop);
+                    case BAD_VERSION, NO_NODE -> changed(id, loop);
+                    default -> loop.failed(failure);
+                });
     }
 
     /** The record is another than expected, or gone. */
     private Promise<CasOutcome> changed(LedgerId id, Loop loop) {
         return store.getLinearizable(path(id), loop)
                 .thenCompose(node ->
-                        node == null ? gone(id, loop) : Steps.done(loop, lost(id, new WriteOutcome.Conflict(node))));
+                        node == null ? gone(id, loop) : loop.completed(lost(id, new WriteOutcome.Conflict(node))));
     }
 
     private Promise<CasOutcome> gone(LedgerId id, Loop loop) {
-        return removeEmptyParents(parent(path(id)), loop).thenApply(removed -> (CasOutcome) new CasOutcome.Gone());
+        Promise<Void> cleanup = layout.tree().removesEmptyParents()
+                ? writes.deleteEmptyParents(path(id), layout.root(), loop)
+                : loop.completed(null);
+        return cleanup.thenApply(done -> new CasOutcome.Gone());
     }
 
     /** Whether the ledger was deleted and left a tombstone (R65), as of some moment after the call. */
@@ -204,17 +200,11 @@ public final class LedgerMetadataStore {
 
     /** The ids of all ledgers that existed throughout the call, ascending; ledgers made or removed meanwhile may be among them. Complete or failed. */
     public Promise<long[]> list(Loop loop) {
-        return Async.on(loop, () -> {
-            Promise<long[]> ids = new LedgerListing(store, layout, loop).ids();
-            return Steps.after(
-                    ids,
-                    (found, failure) -> failure == null
-                            ? ids
-                            : loop.failed(new MetadataFailed(
-                                    Outcome.NOT_APPLIED,
-                                    "the ledgers below %s could not be listed: %s"
-                                            .formatted(layout.root(), failure.getMessage()),
-                                    failure)));
+        return Async.on(loop, new LedgerListing(store, layout, loop)::ids).recover(Exception.class, failure -> {
+            throw new MetadataFailed(
+                    Outcome.NOT_APPLIED,
+                    "the ledgers below %s could not be listed: %s".formatted(layout.root(), failure.getMessage()),
+                    failure);
         });
     }
 
@@ -228,7 +218,7 @@ public final class LedgerMetadataStore {
                 .thenCompose(id -> createUnder(id, metadata, loop)) // never used before, so never deleted
                 .thenCompose(made -> {
                     if (made != null) {
-                        return Steps.done(loop, made);
+                        return loop.completed(made);
                     }
                     return attemptsLeft > 1
                             ? createUnderNextId(metadata, attemptsLeft - 1, loop)
@@ -243,17 +233,18 @@ public final class LedgerMetadataStore {
     private Promise<@Nullable NewLedger> createWithParents(
             LedgerId id, LedgerMetadata metadata, byte[] data, int attempt, Loop loop) {
         String path = path(id);
-        Promise<WriteOutcome> write =
-                writes.create(path, data, Mode.PERSISTENT, (node, replyLost) -> madeBy(metadata, node), loop);
-        return Steps.after(write, (outcome, failure) -> {
-            if (Steps.kind(failure) == Kind.NO_NODE && attempt < PARENT_ATTEMPTS_MAX) {
-                return writes.ensure(parent(path), loop)
-                        .thenCompose(made -> createWithParents(id, metadata, data, attempt + 1, loop));
-            }
-            return write.thenApply(known -> known instanceof WriteOutcome.Applied applied
-                    ? new NewLedger(id, new Versioned<>(metadata, applied.version()))
-                    : null);
-        });
+        Promise<@Nullable NewLedger> created = writes.create(
+                        path, data, Mode.PERSISTENT, (node, responseLost) -> madeBy(metadata, node), loop)
+                .<@Nullable NewLedger>thenApply(outcome -> outcome instanceof WriteOutcome.Applied applied
+                        ? new NewLedger(id, new Versioned<>(metadata, applied.version()))
+                        : null);
+        return attempt == PARENT_ATTEMPTS_MAX
+                ? created
+                : MetaFailures.recover(
+                        created,
+                        Kind.NO_NODE,
+                        () -> writes.ensure(ConditionalWrites.parent(path), loop)
+                                .thenCompose(done -> createWithParents(id, metadata, data, attempt + 1, loop)));
     }
 
     /** Versions 1 and 2 carry no token: there a record that was found counts as another's. */
@@ -268,16 +259,6 @@ public final class LedgerMetadataStore {
         } catch (MalformedMetadataException notOurs) {
             return false;
         }
-    }
-
-    private Promise<Void> removeEmptyParents(String path, Loop loop) {
-        if (!layout.tree().removesEmptyParents() || path.equals(layout.root())) {
-            return Steps.nothing(loop);
-        }
-        // Whatever the failure, an empty parent left behind harms nobody, and the next deletion beside it tries again.
-        return Steps.after(
-                store.delete(path, MetaStore.ANY_VERSION, loop),
-                (deleted, failure) -> failure == null ? removeEmptyParents(parent(path), loop) : Steps.nothing(loop));
     }
 
     private CasOutcome lost(LedgerId id, WriteOutcome outcome) {
@@ -303,10 +284,10 @@ public final class LedgerMetadataStore {
 
     private static <T extends @Nullable Object> Promise<T> translated(
             LedgerId id, Loop loop, String verb, Promise<T> step) {
-        return Steps.after(step, (value, failure) -> {
+        return step.recoverWith(Exception.class, failure -> {
             if (failure instanceof MetaException || failure instanceof MalformedMetadataException) {
                 return loop.failed(new MetadataFailed(
-                        Steps.kind(failure) == Kind.AMBIGUOUS ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
+                        MetaFailures.kind(failure) == Kind.AMBIGUOUS ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
                         "could not %s the metadata of ledger %s: %s".formatted(verb, id, failure.getMessage()),
                         failure));
             }
@@ -316,9 +297,5 @@ public final class LedgerMetadataStore {
 
     private String path(LedgerId id) {
         return layout.root() + layout.tree().path(id);
-    }
-
-    private static String parent(String path) {
-        return path.substring(0, path.lastIndexOf('/'));
     }
 }

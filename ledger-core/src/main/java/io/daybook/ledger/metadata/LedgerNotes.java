@@ -4,9 +4,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
-import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.ledger.LedgerId;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -22,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException}.
  */
 public final class LedgerNotes {
-    private static final int ATTEMPTS_MAX = 16; // each failure is somebody else's note
     private static final Pattern ID = Pattern.compile("[0-9]{1,18}");
 
     private final MetaStore store;
@@ -43,8 +40,14 @@ public final class LedgerNotes {
     }
 
     /** Replaces the note by what {@code update} makes of it, an empty one if there is none; another's change in between is not lost; nothing is written if nothing changes. */
-    public Promise<Void> update(LedgerId ledger, UnaryOperator<byte[]> update, Loop loop) {
-        return Async.on(loop, () -> update(ledger, update, ATTEMPTS_MAX, loop));
+    public Promise<Void> update(LedgerId ledger, UnaryOperator<byte[]> change, Loop loop) {
+        return writes.update(
+                path(ledger),
+                node -> {
+                    byte[] data = change.apply(node == null ? new byte[0] : node.data());
+                    return node != null && Arrays.equals(node.data(), data) ? null : data;
+                },
+                loop);
     }
 
     /** Removes the note, if there is one. */
@@ -53,7 +56,7 @@ public final class LedgerNotes {
                 loop,
                 () -> store.get(path(ledger), loop)
                         .thenCompose(node -> node == null
-                                ? Steps.nothing(loop)
+                                ? loop.<Void>completed(null)
                                 : writes.delete(path(ledger), node.version(), loop)
                                         .thenApply(done -> null)));
     }
@@ -64,7 +67,7 @@ public final class LedgerNotes {
                 loop,
                 () -> store.getLinearizable(path(ledger), loop)
                         .thenCompose(node -> node == null || !Arrays.equals(node.data(), data)
-                                ? Steps.done(loop, node == null)
+                                ? loop.completed(node == null)
                                 : writes.delete(path(ledger), node.version(), loop)
                                         .thenApply(outcome -> !(outcome instanceof WriteOutcome.Conflict))));
     }
@@ -87,34 +90,6 @@ public final class LedgerNotes {
     /** Calls {@code changed} soon after notes came or went. */
     MetaStore.Watch watch(Runnable changed, Loop loop) {
         return store.watch(folder, changed, loop);
-    }
-
-    private Promise<Void> update(LedgerId ledger, UnaryOperator<byte[]> update, int attempts, Loop loop) {
-        String path = path(ledger);
-        return store.getLinearizable(path, loop).thenCompose(node -> {
-            byte[] data = update.apply(node == null ? new byte[0] : node.data());
-            if (node != null && Arrays.equals(node.data(), data)) {
-                return Steps.nothing(loop);
-            }
-            Promise<WriteOutcome> write =
-                    node == null ? create(path, data, loop) : writes.cas(path, data, node.version(), loop);
-            return write.thenCompose(outcome -> {
-                if (outcome instanceof WriteOutcome.Applied) {
-                    return Steps.nothing(loop);
-                }
-                return attempts > 1
-                        ? update(ledger, update, attempts - 1, loop)
-                        : loop.failed(new MetaException(
-                                Kind.BAD_VERSION,
-                                "the note at %s changed %d times meanwhile".formatted(path, ATTEMPTS_MAX)));
-            });
-        });
-    }
-
-    private Promise<WriteOutcome> create(String path, byte[] data, Loop loop) {
-        return writes.ensure(folder, loop)
-                .thenCompose(there -> writes.create(
-                        path, data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop));
     }
 
     private String path(LedgerId ledger) {

@@ -1,68 +1,70 @@
 package io.daybook.ledger.metadata;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The list of registered bookies, kept by watches: each hint of a change has the whole list read again. Belongs to its loop, but for {@link #members}
- * and {@link #watch}.
+ * Keeps the list of registered bookies up to date. Whenever a watch fires, the whole list is read again.
  *
- * <p>When a read fails the last list stays in use, marked as not current, and the read is tried again: an outage of the metadata store takes no bookie
- * away from a writer. A bookie leaves the list when two reads in a row did not find it: one read takes several steps, between which a bookie that changes
- * from the writable to the read-only ones, or back, can slip from what is still to be read into what was read already.
+ * <p>If a read fails, the last list stays in use, marked as not current, and the read is retried. An outage of the
+ * metadata store therefore does not remove bookies from writers.
+ *
+ * <p>A bookie is removed only after two consecutive reads have missed it. The writable and the read-only bookies are
+ * listed separately, so one read can miss a bookie that is moving between the two lists.
+ *
+ * <p>Thread safety: all methods may be called from any thread. The refreshes run on the loop.
  */
 final class LiveMembership {
     private static final Logger LOG = LoggerFactory.getLogger(LiveMembership.class);
-    private static final int READS_MAX = 32;
-    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int READ_PARALLELISM = 32;
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
+    private static final Duration IDLE_INTERVAL = Duration.ofHours(1);
 
     private final MetaStore store;
     private final String root;
+    private final String readOnlyRoot;
     private final Loop loop;
     private final Promise<Membership> first;
-    private final List<Listener> listeners = new CopyOnWriteArrayList<>(); // any thread
-    private final SortedMap<String, MetaStore.Watch> watches = new TreeMap<>(); // by node
+    private final PeriodicTask refreshes;
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final SortedMap<String, MetaStore.Watch> watchesByPath = new TreeMap<>();
 
-    private volatile Membership members = Membership.UNKNOWN; // written on the loop
-
-    private @Nullable Round round; // the read under way
-    private Set<BookieId> doubted = Set.of(); // on the list still, though the last read did not find them
-    private boolean again; // something changed since it began
-    private boolean closed;
-
-    private record Listener(Runnable changed, Loop loop) {}
+    private volatile Membership members = Membership.UNKNOWN;
+    /** The bookies that are still listed although the last read has missed them. */
+    private Set<BookieId> missedOnce = Set.of();
 
     LiveMembership(MetaStore store, String root, Loop loop) {
         this.store = store;
         this.root = root;
+        this.readOnlyRoot = root + "/readonly";
         this.loop = loop;
         this.first = loop.promise();
+        this.refreshes = new PeriodicTask(
+                loop,
+                "refresh of the bookie list",
+                () -> members.current() ? IDLE_INTERVAL : RETRY_BACKOFF,
+                this::refresh);
     }
 
-    /** Begins; completes once the list was read for the first time, or fails if it could not be. */
+    /** Starts tracking. Completes with the outcome of the first read. */
     Promise<Membership> start() {
-        loop.run(() -> {
-            watch(root);
-            watch(root + "/readonly");
-            read();
-        });
+        refreshes.trigger();
         return first;
     }
 
@@ -70,170 +72,108 @@ final class LiveMembership {
         return members;
     }
 
-    MetaStore.Watch watch(Runnable changed, Loop on) {
-        Listener listener = new Listener(changed, on);
+    MetaStore.Watch watch(Runnable changed, Loop listenerLoop) {
+        Runnable listener = () -> listenerLoop.execute(changed);
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }
 
     void close() {
+        refreshes.close();
         loop.run(() -> {
-            closed = true;
-            watches.values().forEach(MetaStore.Watch::close);
-            watches.clear();
-            first.completeExceptionally(new MetaException(Kind.REFUSED, "the list of bookies was closed"));
+            watchesByPath.values().forEach(MetaStore.Watch::close);
+            watchesByPath.clear();
+            first.completeExceptionally(new MetaException(Kind.REFUSED, "the bookie registry was closed"));
         });
     }
 
-    private void watch(String node) {
-        watches.computeIfAbsent(node, path -> store.watch(path, this::read, loop));
+    private Promise<Void> refresh() {
+        Set<String> paths = new TreeSet<>();
+        SortedMap<BookieId, RegisteredBookie> writable = new TreeMap<>();
+        SortedMap<BookieId, RegisteredBookie> readOnly = new TreeMap<>();
+        watchPath(root);
+        watchPath(readOnlyRoot);
+        // A stale read could miss the change that has fired the watch.
+        return store.getLinearizable(root, loop)
+                .thenCompose(parent -> listRegistrations(root, paths))
+                .thenCompose(done -> listRegistrations(readOnlyRoot, paths))
+                .thenCompose(done -> Async.forEach(
+                        loop, paths, READ_PARALLELISM, path -> readRegistration(path, writable, readOnly)))
+                .thenRun(() -> {
+                    readOnly.keySet().forEach(writable::remove);
+                    onRead(new Membership(writable, readOnly, true), paths);
+                })
+                .recoverWith(Exception.class, this::onFailure);
     }
 
-    private void read() {
-        if (closed) {
-            return;
-        }
-        if (round != null) {
-            again = true;
-            return;
-        }
-        again = false;
-        Round begun = new Round();
-        round = begun;
-        Futures.whenDone(begun.result, loop, (read, failure) -> {
-            round = null;
-            if (closed) {
-                return;
-            }
-            if (failure != null) {
-                failed(failure);
-            } else if (read != null) {
-                finished(read, begun.nodes);
+    private Promise<Void> listRegistrations(String parent, Set<String> into) {
+        return store.children(parent, loop).thenAccept(names -> {
+            if (names != null) {
+                names.stream().filter(BookieId::valid).forEach(name -> into.add(parent + "/" + name));
+            } else if (parent.equals(root)) {
+                throw new MetaException(Kind.NO_NODE, "there is no cluster: node " + root + " is missing");
             }
         });
-        begun.start();
     }
 
-    private void finished(Membership read, Set<String> nodes) {
-        watches.entrySet().removeIf(watch -> {
-            boolean gone = watch.getKey().startsWith(root + "/") && !nodes.contains(watch.getKey());
-            if (gone) {
-                watch.getValue().close();
+    private Promise<Void> readRegistration(
+            String path,
+            SortedMap<BookieId, RegisteredBookie> writable,
+            SortedMap<BookieId, RegisteredBookie> readOnly) {
+        boolean isReadOnly = path.startsWith(readOnlyRoot + "/");
+        BookieId id = new BookieId(path.substring(path.lastIndexOf('/') + 1));
+        // The watch comes first, so that no change is missed between the read and the watch.
+        watchPath(path);
+        return store.get(path, loop).thenAccept(node -> {
+            try {
+                if (node != null) {
+                    BookieServiceInfo info = BookieServiceInfo.decode(id, node.data());
+                    (isReadOnly ? readOnly : writable).put(id, RegisteredBookie.of(id, isReadOnly, info));
+                }
+            } catch (MalformedMetadataException unreadable) {
+                LOG.warn("ignoring bookie {}: {}", id, unreadable.getMessage());
             }
-            return gone;
         });
-        Set<BookieId> gone = members.without(read);
-        boolean sure = doubted.containsAll(gone);
-        Membership next = sure ? read : read.keeping(gone, members);
-        doubted = sure ? Set.of() : gone;
-        if (!next.equals(members)) {
-            publish(next);
+    }
+
+    private void watchPath(String path) {
+        if (!refreshes.isClosed()) {
+            watchesByPath.computeIfAbsent(path, absent -> store.watch(path, refreshes::trigger, loop));
         }
+    }
+
+    private void onRead(Membership read, Set<String> paths) {
+        for (String path : List.copyOf(watchesByPath.keySet())) {
+            if (!path.equals(root) && !path.equals(readOnlyRoot) && !paths.contains(path)) {
+                Objects.requireNonNull(watchesByPath.remove(path)).close();
+            }
+        }
+        Set<BookieId> missed = members.without(read);
+        boolean confirmed = missedOnce.containsAll(missed);
+        Membership next = confirmed ? read : read.keeping(missed, members);
+        missedOnce = confirmed ? Set.of() : missed;
+        publish(next);
         first.complete(next);
-        if (again || !sure) {
-            read();
+        if (!confirmed) {
+            refreshes.trigger();
         }
     }
 
-    private void failed(Throwable failure) {
-        if (members.current()) {
-            LOG.warn(
-                    "the list of bookies below {} cannot be read, going on with the last one: {}",
-                    root,
-                    failure.getMessage());
+    private Promise<Void> onFailure(Exception failure) {
+        if (members.current() && !refreshes.isClosed()) {
+            LOG.warn("cannot read the bookie list at {}, continuing with the last one: {}", root, failure.getMessage());
         }
-        publish(replaced() ? Membership.UNKNOWN : members.frozen());
+        // If another cluster has replaced this one, the listed addresses may hold other ledgers under the same ids.
+        boolean replaced = store instanceof SameClusterStore same && same.replaced();
+        publish(replaced ? Membership.UNKNOWN : members.frozen());
         first.completeExceptionally(failure);
-        loop.schedule(RETRY_NANOS, this::read);
-    }
-
-    /** Whoever answers now at an address on the list may belong to another cluster, and hold other ledgers under the same ids. */
-    private boolean replaced() {
-        return store instanceof SameClusterStore same && same.replaced();
+        return loop.completed(null);
     }
 
     private void publish(Membership next) {
-        if (next != members) {
+        if (!next.equals(members) && !refreshes.isClosed()) {
             members = next;
-            for (Listener listener : listeners) {
-                listener.loop().execute(listener.changed());
-            }
-        }
-    }
-
-    /** One reading of the whole list. */
-    private final class Round {
-        private final Promise<Membership> result = loop.promise();
-        private final SortedMap<BookieId, RegisteredBookie> writable = new TreeMap<>();
-        private final SortedMap<BookieId, RegisteredBookie> readOnly = new TreeMap<>();
-        private final Deque<String> waiting = new ArrayDeque<>();
-        private final Set<String> nodes = new TreeSet<>(Set.of(root + "/readonly")); // whose changes matter
-        private int reading;
-
-        void start() {
-            var names = store.getLinearizable(root, loop) // else a stale read could hide the change we were told of
-                    .thenCompose(parent -> store.children(root, loop))
-                    .thenCompose(available -> {
-                        add(root, available);
-                        return store.children(root + "/readonly", loop);
-                    });
-            Futures.whenDone(names, loop, (retired, failure) -> {
-                if (failure != null) {
-                    result.completeExceptionally(failure);
-                } else {
-                    add(root + "/readonly", retired);
-                    go();
-                }
-            });
-        }
-
-        private void add(String parent, @Nullable List<String> names) {
-            if (names == null) {
-                if (parent.equals(root)) {
-                    throw new MetaException(Kind.NO_NODE, "there is no cluster: node " + root + " is missing");
-                }
-                return;
-            }
-            for (String name : names) {
-                if (BookieId.valid(name)) {
-                    nodes.add(parent + "/" + name);
-                    waiting.add(parent + "/" + name);
-                }
-            }
-        }
-
-        private void go() {
-            while (reading < READS_MAX && !waiting.isEmpty() && !result.isDone()) {
-                String node = waiting.remove();
-                watch(node); // before the read, so that no change falls between the two
-                reading++;
-                Futures.whenDone(store.get(node, loop), loop, (found, failure) -> {
-                    reading--;
-                    if (failure != null) {
-                        result.completeExceptionally(failure);
-                    } else {
-                        if (found != null) {
-                            register(node, found.data());
-                        }
-                        go();
-                    }
-                });
-            }
-            if (reading == 0 && waiting.isEmpty() && !result.isDone()) {
-                readOnly.keySet().forEach(writable::remove);
-                result.complete(new Membership(writable, readOnly, true));
-            }
-        }
-
-        private void register(String node, byte[] data) {
-            boolean retired = node.startsWith(root + "/readonly/");
-            BookieId id = new BookieId(node.substring(node.lastIndexOf('/') + 1));
-            try {
-                RegisteredBookie bookie = RegisteredBookie.of(id, retired, BookieServiceInfo.decode(id, data));
-                (retired ? readOnly : writable).put(id, bookie);
-            } catch (MalformedMetadataException unreadable) {
-                LOG.warn("bookie {} is left out of the list: {}", id, unreadable.getMessage());
-            }
+            listeners.forEach(Runnable::run);
         }
     }
 }

@@ -42,7 +42,7 @@ public final class RepairHintStore {
         byte[] empty = RepairHintFormat.encode(List.of());
         return notes.read(ledger, loop)
                 .thenCompose(noted -> noted == null
-                        ? Steps.nothing(loop)
+                        ? loop.<Void>completed(null)
                         : notes.update(
                                 ledger,
                                 data -> {

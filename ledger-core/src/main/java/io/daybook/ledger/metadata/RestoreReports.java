@@ -4,7 +4,6 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.BookieId;
 import java.util.ArrayList;
@@ -55,10 +54,8 @@ public final class RestoreReports {
         String path = path(report.bookie());
         byte[] data = report.encode();
         return store.getLinearizable(path, loop)
-                .thenCompose(node -> node == null
-                        ? writes.create(
-                                path, data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop)
-                        : writes.cas(path, data, node.version(), loop))
+                .thenCompose(node ->
+                        node == null ? writes.create(path, data, loop) : writes.cas(path, data, node.version(), loop))
                 .thenCompose(outcome ->
                         outcome instanceof WriteOutcome.Applied ? loop.<Void>completed(null) : publish(report, loop));
     }

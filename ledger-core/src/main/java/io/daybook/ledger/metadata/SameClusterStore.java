@@ -1,7 +1,6 @@
 package io.daybook.ledger.metadata;
 
 import io.daybook.base.Internal;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
@@ -167,51 +166,23 @@ public final class SameClusterStore implements MetaStore {
     // ---- one request
 
     private <T extends @Nullable Object> Promise<T> ask(Loop loop, Call call, Function<MetaStore, Promise<T>> request) {
-        Promise<T> answer = loop.promise();
-        long asked = loop.clock().nanos();
-        Futures.whenDone(
-                answer,
-                loop,
-                (value, failure) -> metrics.ended(call, loop, loop.clock().nanos() - asked, failure));
-        ask(request, answer);
-        return answer;
+        long startNanos = loop.clock().nanos();
+        Promise<T> response = loop.adopt(send(request, loop));
+        response.onComplete(
+                value -> metrics.ended(call, loop, loop.clock().nanos() - startNanos, null),
+                failure -> metrics.ended(call, loop, loop.clock().nanos() - startNanos, failure));
+        return response;
     }
 
-    private <T extends @Nullable Object> void ask(Function<MetaStore, Promise<T>> request, Promise<T> answer) {
+    /** A request that was not sent because its session has ended is repeated in the next session. */
+    private <T extends @Nullable Object> Promise<T> send(Function<MetaStore, Promise<T>> request, Loop loop) {
         Proof last = proof;
-        if (last != null && last.idChanges() == idChanges.get() && last.session() == store.sessionId()) {
-            send(last, request, answer);
-            return;
-        }
         long session = store.sessionId();
-        Futures.whenDone(prove(session, answer.loop()), answer.loop(), (found, failure) -> {
-            if (found != null) {
-                send(found, request, answer);
-            } else {
-                failed(session, failure, request, answer);
-            }
-        });
-    }
-
-    private <T extends @Nullable Object> void send(
-            Proof in, Function<MetaStore, Promise<T>> request, Promise<T> answer) {
-        Futures.whenDone(request.apply(in.store()), answer.loop(), (value, failure) -> {
-            if (failure == null) {
-                answer.complete(value);
-            } else {
-                failed(in.session(), failure, request, answer);
-            }
-        });
-    }
-
-    /** A request that nobody has seen because its session ended is made in the next one. */
-    private <T extends @Nullable Object> void failed(
-            long session, @Nullable Throwable failure, Function<MetaStore, Promise<T>> request, Promise<T> answer) {
-        if (Steps.kind(failure) == Kind.UNAVAILABLE && session != store.sessionId()) {
-            ask(request, answer);
-        } else {
-            answer.completeExceptionally(Objects.requireNonNull(failure));
-        }
+        Promise<T> response = last != null && last.idChanges() == idChanges.get() && last.session() == session
+                ? request.apply(last.store())
+                : prove(session, loop).thenCompose(found -> request.apply(found.store()));
+        return MetaFailures.recover(
+                response, Kind.UNAVAILABLE, () -> session == store.sessionId() ? response : send(request, loop));
     }
 
     // ---- is it the same cluster?
@@ -221,7 +192,7 @@ public final class SameClusterStore implements MetaStore {
         MetaStore asked = store.inSession(session);
         return asked.getLinearizable(idPath, loop)
                 .thenCompose(id -> id != null || cluster.instanceId() != null
-                        ? Steps.<@Nullable Node>done(loop, id)
+                        ? loop.<@Nullable Node>completed(id)
                         : asked.get(cluster.root(), loop).thenApply(root -> {
                             if (root == null) {
                                 throw gone();

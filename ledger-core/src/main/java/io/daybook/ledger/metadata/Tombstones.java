@@ -90,7 +90,7 @@ public final class Tombstones {
     public Promise<Boolean> remove(LedgerId id, long beforeMillis, Loop loop) {
         return store.getLinearizable(path(id), loop).thenCompose(node -> {
             if (node == null || node.createdMillis() > beforeMillis) {
-                return Steps.done(loop, node == null);
+                return loop.completed(node == null);
             }
             return writes.delete(path(id), node.version(), loop).thenApply(outcome -> true);
         });

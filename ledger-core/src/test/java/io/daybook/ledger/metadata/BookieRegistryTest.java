@@ -243,10 +243,7 @@ final class BookieRegistryTest {
     private Promise<RegisteredBookie> registered(BookieId id) {
         BookieRegistry fresh = new BookieRegistry(client.metaStore(), cluster);
         boolean retired = world.metadata().node(fresh.path(id, true)) != null;
-        return Steps.after(
-                fresh.find(id, loop),
-                (found, failure) -> Steps.done(
-                        loop,
+        return fresh.find(id, loop).handle((found, failure) -> (
                         found == null || found.readOnly() == retired
                                 ? found // on both lists it counts as read-only
                                 : RegisteredBookie.of(

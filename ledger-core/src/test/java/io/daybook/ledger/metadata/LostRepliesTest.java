@@ -305,7 +305,7 @@ final class LostRepliesTest {
 
     /** Asks again while the store cannot be asked. */
     private <T> Promise<T> insist(Supplier<Promise<T>> ask) {
-        return Steps.after(ask.get(), (value, failure) -> failure == null ? Steps.done(loop, value) : insist(ask));
+        return ask.get().recoverWith(Exception.class, failure -> insist(ask));
     }
 
     private LedgerMetadataStore ledgers(MetaStore store) {

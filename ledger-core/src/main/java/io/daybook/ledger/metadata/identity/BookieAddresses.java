@@ -5,13 +5,10 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.ConditionalWrites;
-import io.daybook.ledger.metadata.Steps;
-import io.daybook.ledger.metadata.WriteOutcome;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collections;
@@ -43,31 +40,17 @@ public final class BookieAddresses {
 
     /** Notes that {@code bookie} listens at {@code address} now; writes nothing if that is known. */
     public Promise<Void> publish(BookieId bookie, HostPort address, Loop loop) {
-        String path = path(bookie);
         byte[] data = (HEADER + address).getBytes(StandardCharsets.UTF_8);
-        return Async.on(
-                loop,
-                () -> store.getLinearizable(path, loop).thenCompose(node -> {
-                    if (node != null && Arrays.equals(node.data(), data)) {
-                        return Steps.nothing(loop);
-                    }
-                    Promise<WriteOutcome> write = node != null
-                            ? writes.cas(path, data, node.version(), loop)
-                            : writes.ensure(folder, loop)
-                                    .thenCompose(there -> writes.create(
-                                            path,
-                                            data,
-                                            Mode.PERSISTENT,
-                                            ConditionalWrites.OwnWriteCheck.sameBytes(data),
-                                            loop));
-                    return write.thenAccept(
-                            done -> {}); // who else writes it is a second process of this bookie: one of them ends
-                }));
+        return writes.update(
+                path(bookie), node -> node != null && Arrays.equals(node.data(), data) ? null : data, loop);
     }
 
     /** The last address of each bookie that the cluster knows, up or not; those of which none is known are left out. */
     public Promise<SortedMap<BookieId, HostPort>> all(Loop loop) {
-        return Async.on(loop, () -> registry.all(loop).thenCompose(known -> of(known, loop)));
+        SortedMap<BookieId, HostPort> found = new TreeMap<>();
+        return registry.all(loop)
+                .thenCompose(known -> Async.forEach(loop, known, 1, bookie -> read(bookie, found, loop)))
+                .thenApply(done -> Collections.unmodifiableSortedMap(found));
     }
 
     /** The bookies that the cluster knows whose last address this is, in the order of their ids: one at most, unless one took the place of another that was not decommissioned. */
@@ -79,22 +62,16 @@ public final class BookieAddresses {
                         .toList());
     }
 
-    private Promise<SortedMap<BookieId, HostPort>> of(List<BookieId> known, Loop loop) {
-        SortedMap<BookieId, HostPort> found = new TreeMap<>();
-        Promise<SortedMap<BookieId, HostPort>> all = Steps.done(loop, Collections.unmodifiableSortedMap(found));
-        for (BookieId bookie : known) {
-            all = all.thenCompose(before -> store.get(path(bookie), loop).thenApply(node -> {
-                HostPort address = parse(
-                        node == null
-                                ? bookie.value()
-                                : new String(node.data(), StandardCharsets.UTF_8).replaceFirst(HEADER, ""));
-                if (address != null) {
-                    found.put(bookie, address);
-                }
-                return before;
-            }));
-        }
-        return all;
+    private Promise<Void> read(BookieId bookie, SortedMap<BookieId, HostPort> into, Loop loop) {
+        return store.get(path(bookie), loop).thenAccept(node -> {
+            HostPort address = parse(
+                    node == null
+                            ? bookie.value()
+                            : new String(node.data(), StandardCharsets.UTF_8).replaceFirst(HEADER, ""));
+            if (address != null) {
+                into.put(bookie, address);
+            }
+        });
     }
 
     private static @Nullable HostPort parse(String text) {

@@ -1,19 +1,18 @@
 package io.daybook.ledger.metadata.identity;
 
-import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.MalformedMetadataException;
-import io.daybook.ledger.metadata.Steps;
+import io.daybook.ledger.metadata.MetaFailures;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,23 +44,14 @@ public final class CookieStore {
 
     /** The cookie as of some moment after the call, or null if the bookie has none. */
     public Promise<@Nullable Versioned<Cookie>> read(BookieId bookie, Loop loop) {
-        return Async.on(
-                loop,
-                () -> store.getLinearizable(path(bookie), loop)
-                        .thenApply(node -> node == null ? null : decoded(bookie, node)));
+        return store.getLinearizable(path(bookie), loop).thenApply(node -> node == null ? null : decoded(bookie, node));
     }
 
     /** Gives a bookie its first cookie; Conflict if it has one. */
     public Promise<WriteOutcome> create(Cookie cookie, Loop loop) {
-        byte[] data = cookie.encode();
-        return Async.on(loop, () -> {
-            Promise<WriteOutcome> made = create(cookie.bookie(), data, loop);
-            return Steps.after(
-                    made,
-                    (outcome, failure) -> Steps.kind(failure) != Kind.NO_NODE
-                            ? made
-                            : prepare(loop).thenCompose(parent -> create(cookie.bookie(), data, loop)));
-        });
+        Supplier<Promise<WriteOutcome>> create = () -> writes.create(path(cookie.bookie()), cookie.encode(), loop);
+        return MetaFailures.recover(
+                create.get(), Kind.NO_NODE, () -> prepare(loop).thenCompose(done -> create.get()));
     }
 
     /** Replaces a cookie that still has the version the decision was based on. */
@@ -72,11 +62,6 @@ public final class CookieStore {
     /** Removes a cookie that still has the version the decision was based on. */
     public Promise<WriteOutcome> delete(BookieId bookie, int expectedVersion, Loop loop) {
         return writes.delete(path(bookie), expectedVersion, loop);
-    }
-
-    private Promise<WriteOutcome> create(BookieId bookie, byte[] data, Loop loop) {
-        return writes.create(
-                path(bookie), data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop);
     }
 
     private Versioned<Cookie> decoded(BookieId bookie, Node node) {

@@ -1,9 +1,9 @@
 package io.daybook.ledger.metadata.identity;
 
 import io.daybook.ledger.metadata.MalformedMetadataException;
+import io.daybook.ledger.metadata.NodeFields;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * What operators want of a bookie while it runs. Format: docs/formats/metadata.md, section 2.
@@ -81,16 +81,10 @@ public record OperatorCommands(
 
     /** Reads what {@link #encode} wrote; unknown lines of later versions are left out. */
     static OperatorCommands decode(byte[] data) {
-        String[] lines = new String(data, StandardCharsets.UTF_8).split("\n");
-        if (!lines[0].equals(HEADER)) {
-            throw new MalformedMetadataException("orders of an unknown version: " + lines[0], null);
-        }
-        Map<String, String> values = new TreeMap<>();
-        for (String line : lines) {
-            int equals = line.indexOf('=');
-            if (equals > 0) {
-                values.put(line.substring(0, equals), line.substring(equals + 1));
-            }
+        Map<String, String> values = NodeFields.parse(data);
+        if (values == null) {
+            throw new MalformedMetadataException(
+                    "the stored commands for a bookie have an unknown format version", null);
         }
         try {
             return new OperatorCommands(

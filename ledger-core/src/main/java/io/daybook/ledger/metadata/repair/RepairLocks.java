@@ -1,7 +1,6 @@
 package io.daybook.ledger.metadata.repair;
 
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -17,7 +16,7 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.ledger.metadata.MalformedMetadataException;
-import io.daybook.ledger.metadata.Steps;
+import io.daybook.ledger.metadata.MetaFailures;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.proto.RepairerRecord;
 import java.util.ArrayList;
@@ -26,8 +25,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * MalformedMetadataException}.
  */
 public final class RepairLocks {
-    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private final MetaStore store;
     private final ClusterLayout layout;
@@ -69,62 +64,37 @@ public final class RepairLocks {
         long session = store.sessionId();
         String path = tree.lock(ledger);
         Lock lock = new Lock(ledger, session);
-        return Async.on(
-                loop,
-                () -> Steps.after(
-                        store.inSession(session).create(path, holder, Mode.EPHEMERAL, loop), (made, failure) -> {
-                            if (failure == null) {
-                                return Steps.<@Nullable Lock>done(loop, lock);
-                            }
-                            if (Steps.kind(failure) != Kind.AMBIGUOUS) {
-                                return Steps.kind(failure) == Kind.NODE_EXISTS
-                                        ? Steps.absent(loop)
-                                        : loop.failed(failure);
-                            }
-                            return untilKnown(() -> store.getLinearizable(path, loop), loop)
-                                    .thenApply(node -> holds(lock, node) ? lock : null);
-                        }));
+        return store.inSession(session)
+                .create(path, holder, Mode.EPHEMERAL, loop)
+                .<@Nullable Lock>thenApply(created -> lock)
+                .recoverWith(MetaException.class, failure -> switch (failure.kind()) {
+                    case NODE_EXISTS -> loop.<@Nullable Lock>completed(null);
+                    case AMBIGUOUS ->
+                        readUntilAnswered(path, loop)
+                                .<@Nullable Lock>thenApply(node -> holds(lock, node) ? lock : null);
+                    default -> loop.<@Nullable Lock>failed(failure);
+                });
     }
 
     /** Gives a lock back, however long that takes: it would stay as long as the session. One that is lost is left alone. */
     public Promise<Void> release(Lock lock, Loop loop) {
         String path = tree.lock(lock.ledger());
-        return untilKnown(
-                () -> store.getLinearizable(path, loop).thenCompose(node -> {
-                    if (node == null || !holds(lock, node)) {
-                        return Steps.nothing(loop);
-                    }
-                    return new ConditionalWrites(store)
-                            .delete(path, node.version(), loop)
-                            .thenAccept(deleted -> {});
-                }),
-                loop);
+        return MetaFailures.untilAnswered(
+                loop,
+                () -> store.getLinearizable(path, loop)
+                        .thenCompose(node -> node == null || !holds(lock, node)
+                                ? loop.<Void>completed(null)
+                                : new ConditionalWrites(store)
+                                        .delete(path, node.version(), loop)
+                                        .thenAccept(deleted -> {})));
     }
 
     private static boolean holds(Lock lock, MetaStore.@Nullable Node node) {
         return node != null && node.ephemeralOwner() == lock.session();
     }
 
-    /** Does {@code step}, which may be done twice, again and again while nobody answers. */
-    private static <T extends @Nullable Object> Promise<T> untilKnown(Supplier<Promise<T>> step, Loop loop) {
-        Promise<T> result = loop.promise();
-        loop.run(() -> untilKnown(step, PAUSE_NANOS_MIN, result));
-        return result;
-    }
-
-    private static <T extends @Nullable Object> void untilKnown(
-            Supplier<Promise<T>> step, long pauseNanos, Promise<T> result) {
-        Loop loop = result.loop();
-        Futures.whenDone(step.get(), loop, (value, failure) -> {
-            Kind kind = Steps.kind(failure);
-            if (kind == Kind.UNAVAILABLE || kind == Kind.AMBIGUOUS) {
-                loop.schedule(pauseNanos, () -> untilKnown(step, Math.min(pauseNanos * 2, PAUSE_NANOS_MAX), result));
-            } else if (failure != null) {
-                result.completeExceptionally(failure);
-            } else {
-                result.complete(value);
-            }
-        });
+    private Promise<MetaStore.@Nullable Node> readUntilAnswered(String path, Loop loop) {
+        return MetaFailures.untilAnswered(loop, () -> store.getLinearizable(path, loop));
     }
 
     /** The incarnations of {@code bookies}, to be read before anything is copied there; a stock bookie has none. */
@@ -148,127 +118,92 @@ public final class RepairLocks {
      */
     public Promise<CasOutcome> compareAndSet(
             Lock lock, LedgerMetadata next, int expectedVersion, SortedMap<BookieId, Long> targets, Loop loop) {
-        Change change = new Change(lock, next, expectedVersion, targets, loop);
-        loop.run(change::write);
-        return change.outcome;
+        return Async.on(loop, new LockedWrite(lock, next, expectedVersion, targets, loop)::attempt);
     }
 
-    /** One change until its outcome is known. Belongs to its loop. */
-    private final class Change {
+    /** The attempts of one {@link #compareAndSet}. All state belongs to the loop. */
+    private final class LockedWrite {
         private final Lock lock;
-        private final LedgerMetadata next;
         private final int expectedVersion;
         private final SortedMap<BookieId, Long> targets;
         private final Loop loop;
         private final String path;
         private final byte[] data;
-        private final Promise<CasOutcome> outcome;
-        private boolean doubtful; // a reply was lost
-        private long pauseNanos = PAUSE_NANOS_MIN;
+        private final CasOutcome applied;
 
-        Change(Lock lock, LedgerMetadata next, int expectedVersion, SortedMap<BookieId, Long> targets, Loop loop) {
+        private boolean responseLost;
+        private int failures;
+
+        LockedWrite(Lock lock, LedgerMetadata next, int expectedVersion, SortedMap<BookieId, Long> targets, Loop loop) {
             this.lock = lock;
-            this.next = next;
             this.expectedVersion = expectedVersion;
             this.targets = targets;
             this.loop = loop;
             this.path = layout.root() + layout.tree().path(lock.ledger());
             this.data = LedgerMetadataFormat.encode(next);
-            this.outcome = loop.promise();
+            this.applied = new CasOutcome.Applied(new Versioned<>(next, expectedVersion + 1));
         }
 
-        void write() {
-            Futures.whenDone(
-                    untilKnown(() -> incarnations.of(targets.keySet(), loop), loop), loop, (found, failure) -> {
-                        if (found == null) {
-                            outcome.completeExceptionally(failure);
-                        } else if (!numbers(found).equals(targets)) {
-                            outcome.completeExceptionally(new MetaException(
-                                    Kind.BAD_VERSION,
-                                    "a bookie has lost data since it got copies of ledger %s: of %s the incarnations are %s now"
-                                            .formatted(lock.ledger(), targets, numbers(found))));
-                        } else {
-                            write(found);
-                        }
-                    });
+        Promise<CasOutcome> attempt() {
+            return MetaFailures.untilAnswered(loop, () -> incarnations.of(targets.keySet(), loop))
+                    .thenCompose(this::write);
         }
 
-        private void write(SortedMap<BookieId, Versioned<Long>> identities) {
+        private Promise<CasOutcome> write(SortedMap<BookieId, Versioned<Long>> identities) {
+            if (!numbers(identities).equals(targets)) {
+                throw new MetaException(
+                        Kind.BAD_VERSION,
+                        "a bookie has lost data since it received copies of ledger %s: the incarnations were %s and are now %s"
+                                .formatted(lock.ledger(), targets, numbers(identities)));
+            }
             if (store.sessionId() != lock.session()) {
-                readBack(null);
-                return;
+                return readBack(lockLost());
             }
             List<Op> operations = new ArrayList<>();
             operations.add(new Op.CheckVersion(tree.lock(lock.ledger()), 0));
             identities.forEach((bookie, identity) ->
                     operations.add(new Op.CheckVersion(incarnations.path(bookie), identity.version())));
             operations.add(new Op.Set(path, data, expectedVersion));
-            Futures.whenDone(store.inSession(lock.session()).multi(operations, loop), loop, (done, failure) -> {
-                if (failure == null) {
-                    outcome.complete(new CasOutcome.Applied(new Versioned<>(next, expectedVersion + 1)));
-                    return;
+            return store.inSession(lock.session())
+                    .multi(operations, loop)
+                    .thenApply(done -> applied)
+                    .recoverWith(Exception.class, this::readBack);
+        }
+
+        /** Reads the ledger's metadata to find out what the failed attempt, or an earlier one, has done. */
+        private Promise<CasOutcome> readBack(Exception failure) {
+            responseLost |= MetaFailures.kind(failure) == Kind.AMBIGUOUS;
+            return readUntilAnswered(path, loop).thenCompose(node -> {
+                if (node == null) {
+                    return loop.completed(new CasOutcome.Gone());
                 }
-                doubtful |= Steps.kind(failure) == Kind.AMBIGUOUS;
-                readBack(Steps.kind(failure));
+                if (node.version() == expectedVersion) {
+                    return MetaFailures.isUnanswered(failure) ? retry(failure) : retryIfLocked(failure);
+                }
+                if (responseLost && node.version() == expectedVersion + 1 && Arrays.equals(node.data(), data)) {
+                    return loop.completed(applied);
+                }
+                LedgerMetadata current = LedgerMetadataFormat.decode(node.data(), node.createdMillis());
+                return loop.completed(new CasOutcome.Conflict(new Versioned<>(current, node.version())));
             });
         }
 
-        /** @param refusal of the last attempt, null if none was made because the session had ended */
-        private void readBack(@Nullable Kind refusal) {
-            Futures.whenDone(untilKnown(() -> store.getLinearizable(path, loop), loop), loop, (node, failure) -> {
-                if (failure != null) {
-                    outcome.completeExceptionally(failure);
-                } else {
-                    judge(node, refusal);
-                }
-            });
+        /** The metadata is unchanged, so either the lock is lost or a bookie has merely rewritten its identity node. */
+        private Promise<CasOutcome> retryIfLocked(Exception failure) {
+            return readUntilAnswered(tree.lock(lock.ledger()), loop)
+                    .thenCompose(node -> holds(lock, node) ? retry(failure) : loop.failed(lockLost()));
         }
 
-        private void judge(MetaStore.@Nullable Node node, @Nullable Kind refusal) {
-            if (node == null) {
-                outcome.complete(new CasOutcome.Gone());
-            } else if (node.version() == expectedVersion) {
-                if (refusal == Kind.AMBIGUOUS || refusal == Kind.UNAVAILABLE) {
-                    again();
-                } else {
-                    lookAtLock();
-                }
-            } else if (doubtful && node.version() == expectedVersion + 1 && Arrays.equals(node.data(), data)) {
-                outcome.complete(new CasOutcome.Applied(new Versioned<>(next, node.version())));
-            } else {
-                complete(node);
-            }
+        private Promise<CasOutcome> retry(Exception failure) {
+            return Async.delay(loop, MetaFailures.BACKOFF.delay(++failures, failure))
+                    .thenCompose(elapsed -> attempt());
         }
 
-        /** The record is as it was: then the lock is lost, or the identity of a bookie was renewed, which means nothing. */
-        private void lookAtLock() {
-            String its = tree.lock(lock.ledger());
-            Futures.whenDone(untilKnown(() -> store.getLinearizable(its, loop), loop), loop, (node, failure) -> {
-                if (failure != null) {
-                    outcome.completeExceptionally(failure);
-                } else if (holds(lock, node)) {
-                    again();
-                } else {
-                    outcome.completeExceptionally(new MetaException(
-                            Kind.NO_NODE,
-                            "the lock on the repair of ledger %s is lost; somebody else may go on"
-                                    .formatted(lock.ledger())));
-                }
-            });
-        }
-
-        private void again() {
-            loop.schedule(pauseNanos, this::write);
-            pauseNanos = Math.min(pauseNanos * 2, PAUSE_NANOS_MAX);
-        }
-
-        private void complete(MetaStore.Node other) {
-            try {
-                outcome.complete(new CasOutcome.Conflict(new Versioned<>(
-                        LedgerMetadataFormat.decode(other.data(), other.createdMillis()), other.version())));
-            } catch (MalformedMetadataException unreadable) {
-                outcome.completeExceptionally(unreadable);
-            }
+        private MetaException lockLost() {
+            return new MetaException(
+                    Kind.NO_NODE,
+                    "the repair lock of ledger %s is lost; another bookie may continue the repair"
+                            .formatted(lock.ledger()));
         }
     }
 }

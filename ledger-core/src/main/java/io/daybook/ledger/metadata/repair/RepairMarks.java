@@ -4,19 +4,15 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
-import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerNotes;
-import io.daybook.ledger.metadata.Steps;
 import io.daybook.ledger.metadata.WriteOutcome;
 import io.daybook.ledger.metadata.proto.MarkRecord;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -36,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * MalformedMetadataException}.
  */
 public final class RepairMarks {
-    private static final int ATTEMPTS_MAX = 16; // each failure is somebody else's change
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -83,43 +78,24 @@ public final class RepairMarks {
                             return next;
                         },
                         loop)
-                .thenCompose(noted -> write(ledger, bookies, nowMillis, rewrite[0], ATTEMPTS_MAX, loop));
+                .thenCompose(noted -> write(ledger, bookies, nowMillis, rewrite[0], loop));
     }
 
-    private Promise<Void> write(
-            LedgerId ledger, List<BookieId> bookies, long nowMillis, boolean rewrite, int attempts, Loop loop) {
+    private Promise<Void> write(LedgerId ledger, List<BookieId> bookies, long nowMillis, boolean rewrite, Loop loop) {
         String path = tree.mark(ledger);
-        return store.getLinearizable(path, loop).thenCompose(node -> {
-            MarkRecord.Builder record =
-                    node == null ? MarkRecord.newBuilder().setCtime(nowMillis) : decode(path, node.data());
-            Set<String> known = new TreeSet<>(record.getReplicaList());
-            bookies.stream().map(BookieId::value).filter(known::add).forEach(record::addReplica);
-            if (node != null
-                    && !rewrite
-                    && known.size() == decode(path, node.data()).getReplicaCount()) {
-                return Steps.nothing(loop);
-            }
-            byte[] data = RepairPaths.encode(record.build());
-            Promise<WriteOutcome> write =
-                    node == null ? create(path, data, loop) : writes.cas(path, data, node.version(), loop);
-            return Steps.after(write, (outcome, failure) -> {
-                if (outcome instanceof WriteOutcome.Applied) {
-                    return Steps.nothing(loop);
-                }
-                if (failure != null && Steps.kind(failure) != Kind.NO_NODE) { // that is a parent removed meanwhile
-                    return loop.failed(failure);
-                }
-                return attempts > 1
-                        ? write(ledger, bookies, nowMillis, rewrite, attempts - 1, loop)
-                        : loop.failed(changing(path));
-            });
-        });
-    }
-
-    private Promise<WriteOutcome> create(String path, byte[] data, Loop loop) {
-        return writes.ensure(parent(path), loop)
-                .thenCompose(made -> writes.create(
-                        path, data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop));
+        return writes.update(
+                path,
+                node -> {
+                    MarkRecord.Builder record =
+                            node == null ? MarkRecord.newBuilder().setCtime(nowMillis) : decode(path, node.data());
+                    int before = record.getReplicaCount();
+                    Set<String> known = new TreeSet<>(record.getReplicaList());
+                    bookies.stream().map(BookieId::value).filter(known::add).forEach(record::addReplica);
+                    return node != null && !rewrite && known.size() == before
+                            ? null
+                            : RepairPaths.encode(record.build());
+                },
+                loop);
     }
 
     /** The mark of {@code ledger}, null if it has none. */
@@ -129,7 +105,7 @@ public final class RepairMarks {
                 loop,
                 () -> store.getLinearizable(path, loop)
                         .thenCompose(node -> node == null
-                                ? Steps.<RepairMark>absent(loop)
+                                ? loop.<@Nullable RepairMark>completed(null)
                                 : reasons.read(ledger, loop).thenApply(note -> mark(ledger, path, node, note))));
     }
 
@@ -149,13 +125,13 @@ public final class RepairMarks {
     public Promise<Void> recordFailure(RepairMark mark, String obstacle, Loop loop) {
         String line = RepairNoteFormat.line(obstacle);
         if (line.equals(mark.obstacle())) {
-            return Steps.nothing(loop);
+            return loop.completed(null);
         }
         return Async.on(
                 loop,
                 () -> store.getLinearizable(tree.mark(mark.ledger()), loop)
                         .thenCompose(node -> node == null
-                                ? Steps.nothing(loop)
+                                ? loop.<Void>completed(null)
                                 : reasons.update(
                                         mark.ledger(), data -> RepairNoteFormat.withObstacle(data, line), loop)));
     }
@@ -183,22 +159,16 @@ public final class RepairMarks {
             List<String> below = (names == null ? List.<String>of() : names)
                     .stream().filter(RepairPaths::isFolder).map(digits::concat).toList();
             if (below.isEmpty() || below.get(0).length() == RepairPaths.DIGITS) {
-                return Steps.done(loop, below);
+                return loop.completed(below);
             }
-            Promise<List<String>> all = Steps.done(loop, new ArrayList<>());
-            for (String folder : below) {
-                all = all.thenCompose(before -> folders(folder, loop).thenApply(found -> {
-                    before.addAll(found);
-                    return before;
-                }));
-            }
-            return all;
+            return Async.map(loop, below, 1, folder -> folders(folder, loop))
+                    .thenApply(found -> found.stream().flatMap(List::stream).toList());
         });
     }
 
     /** Removes the folders of a ledger that has no mark, which {@link #list} would go on naming. */
     public Promise<Void> removeEmptyDirectories(LedgerId ledger, Loop loop) {
-        return Async.on(loop, () -> removeEmptyParents(parent(tree.mark(ledger)), loop));
+        return writes.deleteEmptyParents(tree.mark(ledger), tree.marks(), loop);
     }
 
     /** Calls {@code changed} soon after the first mark was made or the last one removed, and now and then between. */
@@ -210,7 +180,7 @@ public final class RepairMarks {
     public Promise<Void> withdraw(LedgerId ledger, BookieId bookie, Loop loop) {
         return read(ledger, loop).thenCompose(mark -> {
             if (mark == null || !Set.of(RepairReason.GONE).equals(mark.missing().get(bookie))) {
-                return Steps.nothing(loop);
+                return loop.completed(null);
             }
             if (mark.missing().size() == 1) {
                 return remove(mark, loop).thenAccept(removed -> {});
@@ -223,7 +193,7 @@ public final class RepairMarks {
             return writes.cas(tree.mark(ledger), RepairPaths.encode(record.build()), mark.version(), loop)
                     .thenCompose(outcome -> outcome instanceof WriteOutcome.Applied
                             ? reasons.update(ledger, note -> RepairNoteFormat.without(note, bookie), loop)
-                            : Steps.nothing(loop)); // somebody has changed it: who repairs it finds the copies
+                            : loop.<Void>completed(null)); // somebody has changed it: who repairs it finds the copies
         });
     }
 
@@ -233,37 +203,15 @@ public final class RepairMarks {
      * @return false if something was added since it was read, which is still to be done
      */
     public Promise<Boolean> remove(RepairMark mark, Loop loop) {
-        String path = tree.mark(mark.ledger());
-        return Async.on(
-                loop,
-                () -> writes.delete(path, mark.version(), loop)
-                        .thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
-                                ? Steps.done(loop, false)
-                                : removeEmptyParents(parent(path), loop)
-                                        .thenCompose(removed -> reasons.remove(mark.ledger(), loop))
-                                        .thenApply(removed -> true)));
-    }
-
-    private Promise<Void> removeEmptyParents(String path, Loop loop) {
-        if (path.equals(tree.marks())) {
-            return Steps.nothing(loop);
-        }
-        // Whatever the failure, an empty parent left behind harms nobody.
-        return Steps.after(
-                store.delete(path, MetaStore.ANY_VERSION, loop),
-                (deleted, failure) -> failure == null ? removeEmptyParents(parent(path), loop) : Steps.nothing(loop));
+        return writes.delete(tree.mark(mark.ledger()), mark.version(), loop)
+                .thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
+                        ? loop.completed(false)
+                        : removeEmptyDirectories(mark.ledger(), loop)
+                                .thenCompose(done -> reasons.remove(mark.ledger(), loop))
+                                .thenApply(done -> true));
     }
 
     private static MarkRecord.Builder decode(String path, byte[] data) {
         return RepairPaths.decode(path, data, MarkRecord.newBuilder());
-    }
-
-    private static MetaException changing(String path) {
-        return new MetaException(
-                Kind.BAD_VERSION, "the mark at %s changed %d times meanwhile".formatted(path, ATTEMPTS_MAX));
-    }
-
-    private static String parent(String path) {
-        return path.substring(0, path.lastIndexOf('/'));
     }
 }

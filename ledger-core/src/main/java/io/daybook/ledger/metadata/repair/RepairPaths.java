@@ -8,7 +8,6 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.ConditionalWrites;
@@ -91,8 +90,7 @@ final class RepairPaths {
                 () -> writes.ensure(marks(), loop)
                         .thenCompose(made -> writes.ensure(root + "/locks", loop))
                         .thenCompose(made -> writes.ensure(election(), loop))
-                        .thenCompose(made -> writes.create(
-                                path, data, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.sameBytes(data), loop))
+                        .thenCompose(made -> writes.create(path, data, loop))
                         .thenAccept(outcome -> {
                             if (outcome instanceof WriteOutcome.Conflict there
                                     && !decode(path, there.current().data(), MarkLayoutRecord.newBuilder())

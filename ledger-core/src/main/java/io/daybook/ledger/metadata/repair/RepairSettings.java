@@ -11,7 +11,6 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerTree;
 import io.daybook.ledger.metadata.MalformedMetadataException;
-import io.daybook.ledger.metadata.Steps;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +51,7 @@ public final class RepairSettings {
                         .thenCompose(ready -> store.getLinearizable(path, loop))
                         .thenCompose(node -> {
                             if ((node == null) == isEnabled) {
-                                return Steps.nothing(loop);
+                                return loop.completed(null);
                             }
                             Promise<WriteOutcome> write = node == null
                                     ? writes.create(
@@ -70,13 +69,8 @@ public final class RepairSettings {
                 loop,
                 () -> store.getLinearizable(path, loop)
                         .thenCompose(node -> node != null
-                                ? Steps.done(loop, decoded(node))
-                                : writes.create(
-                                                path,
-                                                data,
-                                                Mode.PERSISTENT,
-                                                ConditionalWrites.OwnWriteCheck.sameBytes(data),
-                                                loop)
+                                ? loop.completed(decoded(node))
+                                : writes.create(path, data, loop)
                                         .thenApply(made -> made instanceof WriteOutcome.Conflict first
                                                 ? decoded(first.current())
                                                 : new Versioned<>(initial, 0))));
@@ -90,12 +84,7 @@ public final class RepairSettings {
                 loop,
                 () -> store.getLinearizable(path, loop)
                         .thenCompose(node -> node == null
-                                ? writes.create(
-                                        path,
-                                        data,
-                                        Mode.PERSISTENT,
-                                        ConditionalWrites.OwnWriteCheck.sameBytes(data),
-                                        loop)
+                                ? writes.create(path, data, loop)
                                 : writes.cas(path, data, node.version(), loop))
                         .thenAccept(done -> {})); // if somebody else was first, the auditor looks too
     }
