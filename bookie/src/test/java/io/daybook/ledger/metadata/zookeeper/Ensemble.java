@@ -1,5 +1,7 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import org.apache.zookeeper.common.X509Exception.SSLContextException;
+import org.apache.zookeeper.client.FourLetterWordMain;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.metadata.MetadataUri;
@@ -41,12 +43,12 @@ final class Ensemble implements AutoCloseable {
     }
 
     HostPort follower() {
-        return address(inState(ServerState.FOLLOWING));
+        return address(inMode("follower"));
     }
 
     /** Stops the leader without a graceful shutdown. The followers then disconnect their clients and hold an election. */
     void killLeader() {
-        killed = inState(ServerState.LEADING);
+        killed = inMode("leader");
         killed.kill();
     }
 
@@ -63,21 +65,20 @@ final class Ensemble implements AutoCloseable {
 
     private void awaitAllServing() {
         Awaiting.until(
-                "all servers are serving", () -> cluster.getServers().stream().allMatch(Ensemble::isServing));
+                "all servers are serving", () -> cluster.getServers().stream().allMatch(server -> status(server).contains("Mode: ")));
     }
 
-    private TestingZooKeeperServer inState(ServerState state) {
-        return cluster.getServers().stream()
-                .filter(server -> server.getQuorumPeer().getPeerState() == state)
-                .findFirst()
-                .orElseThrow();
+    private TestingZooKeeperServer inMode(String mode) {
+        return cluster.getServers().stream().filter(server -> status(server).contains("Mode: " + mode)).findFirst().orElseThrow();
     }
 
-    private static boolean isServing(TestingZooKeeperServer server) {
-        QuorumPeer peer = server.getQuorumPeer();
-        return peer != null
-                && peer.getActiveServer() != null
-                && peer.getActiveServer().isRunning();
+    /** Returns the response to the {@code srvr} command, which names a mode only while the server is serving. */
+    private static String status(TestingZooKeeperServer server) {
+        try {
+            return FourLetterWordMain.send4LetterWord(HOST, server.getInstanceSpec().getPort(), "srvr");
+        } catch (IOException | SSLContextException notListening) {
+            return notListening.toString();
+        }
     }
 
     private static HostPort address(TestingZooKeeperServer server) {
