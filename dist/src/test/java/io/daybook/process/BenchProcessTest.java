@@ -129,7 +129,8 @@ class BenchProcessTest {
             assertThat(run.exitCode()).as(run.errors()).isEqualTo(143);
             assertThat(run.errors())
                     .endsWith("daybook: interrupted; there is no result\n")
-                    .doesNotContain("lost the connection to ZooKeeper", "will be replaced", "the shutdown did not finish");
+                    .doesNotContain(
+                            "lost the connection to ZooKeeper", "will be replaced", "the shutdown did not finish");
         }
 
         assertThat(data()).isEmptyDirectory();

@@ -243,17 +243,17 @@ final class BookieRegistryTest {
     private Promise<RegisteredBookie> registered(BookieId id) {
         BookieRegistry fresh = new BookieRegistry(client.metaStore(), cluster);
         boolean retired = world.metadata().node(fresh.path(id, true)) != null;
-        return fresh.find(id, loop).handle((found, failure) -> (
-                        found == null || found.readOnly() == retired
-                                ? found // on both lists it counts as read-only
-                                : RegisteredBookie.of(
+        return fresh.find(id, loop)
+                .handle((found, failure) -> (found == null || found.readOnly() == retired
+                        ? found // on both lists it counts as read-only
+                        : RegisteredBookie.of(
+                                id,
+                                true,
+                                BookieServiceInfo.decode(
                                         id,
-                                        true,
-                                        BookieServiceInfo.decode(
-                                                id,
-                                                world.metadata()
-                                                        .node(fresh.path(id, true))
-                                                        .data()))));
+                                        world.metadata()
+                                                .node(fresh.path(id, true))
+                                                .data()))));
     }
 
     private BookieRegistry follow() {

@@ -1,7 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import org.apache.zookeeper.common.X509Exception.SSLContextException;
-import org.apache.zookeeper.client.FourLetterWordMain;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.metadata.MetadataUri;
@@ -13,8 +11,8 @@ import java.util.Map;
 import org.apache.curator.test.InstanceSpec;
 import org.apache.curator.test.TestingCluster;
 import org.apache.curator.test.TestingZooKeeperServer;
-import org.apache.zookeeper.server.quorum.QuorumPeer;
-import org.apache.zookeeper.server.quorum.QuorumPeer.ServerState;
+import org.apache.zookeeper.client.FourLetterWordMain;
+import org.apache.zookeeper.common.X509Exception.SSLContextException;
 
 /** Three ZooKeeper servers in this process, whose leader can be killed and restarted. */
 final class Ensemble implements AutoCloseable {
@@ -65,17 +63,23 @@ final class Ensemble implements AutoCloseable {
 
     private void awaitAllServing() {
         Awaiting.until(
-                "all servers are serving", () -> cluster.getServers().stream().allMatch(server -> status(server).contains("Mode: ")));
+                "all servers are serving",
+                () -> cluster.getServers().stream()
+                        .allMatch(server -> status(server).contains("Mode: ")));
     }
 
     private TestingZooKeeperServer inMode(String mode) {
-        return cluster.getServers().stream().filter(server -> status(server).contains("Mode: " + mode)).findFirst().orElseThrow();
+        return cluster.getServers().stream()
+                .filter(server -> status(server).contains("Mode: " + mode))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Returns the response to the {@code srvr} command, which names a mode only while the server is serving. */
     private static String status(TestingZooKeeperServer server) {
         try {
-            return FourLetterWordMain.send4LetterWord(HOST, server.getInstanceSpec().getPort(), "srvr");
+            return FourLetterWordMain.send4LetterWord(
+                    HOST, server.getInstanceSpec().getPort(), "srvr");
         } catch (IOException | SSLContextException notListening) {
             return notListening.toString();
         }

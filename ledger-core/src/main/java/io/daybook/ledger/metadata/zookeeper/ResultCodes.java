@@ -43,7 +43,7 @@ final class ResultCodes {
             case BADVERSION -> "the node has a different version";
             case NOTEMPTY -> "the node has children";
             case NOAUTH ->
-                "the node's ACL denies access to this client; add the file with the cluster's credentials to the"
+                "the node's access list (ACL) excludes this client; add the file with the cluster's credentials to the"
                         + " metadata URI, as in zk://HOST/ledgers?credentials=FILE";
             case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH ->
                 "ZooKeeper requires clients to log in; pass a JAAS configuration with"

@@ -143,7 +143,8 @@ public final class ZooKeeperMetaStore implements MetaStore {
         }
         String login = Secret.in(file).reveal();
         if (!LOGIN.matcher(login).matches()) {
-            throw new FileSystemException(file.toString(), null, "it must contain one line of the form user:password");
+            throw new FileSystemException(
+                    file.toString(), null, "it must contain one line with a user, a colon and a password");
         }
         return login.getBytes(StandardCharsets.UTF_8);
     }
